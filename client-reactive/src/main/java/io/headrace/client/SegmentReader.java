@@ -41,7 +41,7 @@ public final class SegmentReader<T> {
     }
 
     /**
-     * The events of all segments, several of one segment at a time: as many as are there, up to 64 KiB, or a single larger one.
+     * The events of all segments, several of one segment at a time: as many as are there, up to 256 KiB, or a single larger one.
      * Segments take turns. Without demand nothing is read, and read-ahead stays within the bound in the options, for all segments
      * together. Never completes, since segments may be added. Only for one subscriber.
      */

@@ -68,13 +68,17 @@ abstract class ClientTest {
 
     /** What the server says of its segment store. */
     static JsonObject store() {
+        return new JsonObject(get("/health")).getJsonObject("store");
+    }
+
+    /** A page of the server's HTTP port. */
+    static String get(String path) {
         try {
-            HttpResponse<String> health = HttpClient.newHttpClient()
+            return HttpClient.newHttpClient()
                     .send(
-                            HttpRequest.newBuilder(server.http().resolve("/health"))
-                                    .build(),
-                            HttpResponse.BodyHandlers.ofString());
-            return new JsonObject(health.body()).getJsonObject("store");
+                            HttpRequest.newBuilder(server.http().resolve(path)).build(),
+                            HttpResponse.BodyHandlers.ofString())
+                    .body();
         } catch (IOException | InterruptedException e) {
             throw new AssertionError(e);
         }

@@ -65,6 +65,29 @@ final class FlowControlTest extends ClientTest {
     }
 
     @Test
+    void aSubscriberThatAsksForLittleAtATimeHasTheNextBytesReadAhead() {
+        StreamName stream = stream("a", 1);
+        client.writer(stream, Serializers.bytes())
+                .writeAll(Flowable.range(0, 3000).map(i -> new byte[EVENT_BYTES]))
+                .blockingAwait();
+        double before = reads();
+        TestSubscriber<Event<byte[]>> subscriber =
+                client.reader(stream, Serializers.bytes()).events().test(1);
+        Received.await(subscriber, 1);
+        await(() -> reads() - before >= 2);
+        subscriber.cancel();
+    }
+
+    private static double reads() {
+        String line = get("/metrics")
+                .lines()
+                .filter(one -> one.startsWith("headrace_store_reads_total"))
+                .findFirst()
+                .orElseThrow();
+        return Double.parseDouble(line.substring(line.lastIndexOf(' ')));
+    }
+
+    @Test
     void memoryStaysFlatBesideASlowSubscriber() {
         StreamName stream = stream("a", 2);
         int events = 200_000;

@@ -113,7 +113,7 @@ final class SegmentReaderTest extends ClientTest {
     void itemsAreBoundedAndComeOnlyOnDemand() {
         StreamName stream = stream("a", 1);
         EventWriter<byte[]> writer = client.writer(stream, Serializers.bytes());
-        writer.writeAll(Flowable.range(0, 300).map(i -> new byte[1000]), event -> "k")
+        writer.writeAll(Flowable.range(0, 1200).map(i -> new byte[1000]), event -> "k")
                 .blockingAwait();
         reader.add(whole(stream, 0));
         TestSubscriber<SegmentEvent<String>> reading = reader.events().test(0);
@@ -121,9 +121,9 @@ final class SegmentReaderTest extends ClientTest {
         await(() -> !reading.values().isEmpty());
         reading.request(1);
         await(() -> reading.values().size() == 2);
-        assertThat(events(reading)).hasSizeBetween(2, 132);
+        assertThat(events(reading)).hasSizeBetween(2, 2 * 261);
         reading.request(Long.MAX_VALUE);
-        await(() -> events(reading).size() == 300);
+        await(() -> events(reading).size() == 1200);
         reading.cancel();
         reader.events().test().assertError(IllegalStateException.class);
     }

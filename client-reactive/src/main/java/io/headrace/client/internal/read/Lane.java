@@ -124,7 +124,7 @@ public final class Lane<T> implements SegmentFetcher.Sink {
         ByteBuf payload = ended ? null : frames.next();
         if (payload != null) {
             Event<T> event = event(payload);
-            if (mayRead() && frames.heldBytes() < lanes.shareBytes() / 2) {
+            if (mayRead() && frames.heldBytes() < lanes.lowWatermarkBytes()) {
                 lanes.needsFetch(this);
             }
             emitter.accept(event);

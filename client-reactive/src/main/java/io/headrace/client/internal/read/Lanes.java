@@ -24,8 +24,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments that one subscription reads. Those that have an event take turns. A lane fetches more only while there
- * is demand, and only if it holds less than half of its share of the read-ahead, or no complete event. So read-ahead is
+ * The segments that one subscription reads. Those that have an event take turns. A lane fetches more only in a turn with
+ * demand, and only if the answer fits into its part of the read-ahead, or it holds no complete event. So read-ahead is
  * bounded, and without demand nothing is fetched. On the loop.
  */
 public final class Lanes<T> {
@@ -45,6 +45,9 @@ public final class Lanes<T> {
 
     /** Lanes that want to fetch more. */
     private final Set<Lane<T>> toFetch = new LinkedHashSet<>();
+
+    /** Whether this turn has met demand. A subscriber that asks for a few items at a time has none left when a turn ends. */
+    private boolean hasEmitted;
 
     /**
      * @param log position of the reader; updated by the lanes while they are read, by their owner before and after
@@ -134,6 +137,7 @@ public final class Lanes<T> {
 
     /** Emits the next event of the lane whose turn it is, if it has one. */
     public void emitNext(Consumer<Event<T>> event) {
+        hasEmitted = true;
         Lane<T> lane = ready.remove();
         if (lane.emitNext(event)) {
             ready.add(lane);
@@ -142,6 +146,7 @@ public final class Lanes<T> {
 
     /** Emits events of the lane whose turn it is, until there is none, or there were about so many bytes. */
     public void emitSome(int bytes, Consumer<Event<T>> event) {
+        hasEmitted = true;
         Lane<T> lane = ready.remove();
         long begun = lane.offset();
         boolean hasMore = lane.emitNext(event);
@@ -153,14 +158,15 @@ public final class Lanes<T> {
         }
     }
 
-    /** Lets lanes fetch more, while there is demand. */
+    /** Ends a turn: lets lanes fetch more, if there was demand in it. */
     public void fetchMore() {
-        while (subscription.hasDemand() && !toFetch.isEmpty()) {
+        while ((hasEmitted || subscription.hasDemand()) && !toFetch.isEmpty()) {
             List<Lane<T>> asking = List.copyOf(toFetch);
             toFetch.clear();
             int share = shareBytes();
             asking.forEach(lane -> lane.read(share));
         }
+        hasEmitted = false;
     }
 
     /** Stops emitting; the lanes keep their places. */
@@ -178,9 +184,20 @@ public final class Lanes<T> {
         return options;
     }
 
-    int shareBytes() {
-        int share = options.maxBytesAhead() / Math.max(1, bySegment.size()) * 2 / 3;
-        return Math.max(MIN_SHARE_BYTES, Math.min(MAX_SHARE_BYTES, share));
+    /** A lane that holds less fetches more. As early as the bound allows, so that the store works while the subscriber does. */
+    int lowWatermarkBytes() {
+        int share = shareBytes();
+        return Math.max(share / 2, Math.min(share, aheadBytes() - share));
+    }
+
+    /** How much a lane fetches at a time. */
+    private int shareBytes() {
+        return Math.max(MIN_SHARE_BYTES, Math.min(MAX_SHARE_BYTES, aheadBytes() / 3 * 2));
+    }
+
+    /** A lane's part of the read-ahead. */
+    private int aheadBytes() {
+        return options.maxBytesAhead() / Math.max(1, bySegment.size());
     }
 
     T deserialize(ByteBuf payload) {

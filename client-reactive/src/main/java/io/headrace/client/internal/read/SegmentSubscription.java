@@ -23,7 +23,7 @@ import org.reactivestreams.Subscriber;
 /** One subscription to segments that the program chooses while it reads. On the loop. */
 public final class SegmentSubscription<T> extends LoopSubscription<SegmentEvent<T>> {
     /** Large enough that each item costs little, small enough that a few of them may wait for the subscriber. */
-    private static final int ITEM_BYTES = 64 << 10;
+    private static final int ITEM_BYTES = 256 << 10;
 
     private final Loop loop;
     private final PositionLog log = new PositionLog();
