@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -119,7 +120,7 @@ final class TransactionCommands {
             @Option(
                             names = "--owner",
                             paramLabel = "NAME",
-                            description = "All that this job has prepared and not committed. Their events are lost.")
+                            description = "All that this owner has prepared and not committed. Their events are lost.")
                     @Nullable
                     String owner)
             throws InterruptedException {
@@ -132,6 +133,7 @@ final class TransactionCommands {
                 resume(session, stream, id).abort().blockingAwait();
                 session.printer().done(row(stream, id, Transaction.Status.ABORTED), "aborted the transaction " + id);
             } else if (owner != null) {
+                requireOwner(session, stream, owner);
                 session.client().transactions(stream).abortAll(owner).blockingAwait();
                 session.printer()
                         .done(
@@ -139,6 +141,19 @@ final class TransactionCommands {
                                 "aborted all transactions that " + owner + " had prepared");
             }
         });
+    }
+
+    /** Else a mistyped name, or that of a job whose tasks have names of their own, would seem to have ended its transactions. */
+    private static void requireOwner(Session session, StreamName stream, String owner) {
+        boolean hasAny = session.client()
+                .transactions(stream)
+                .open()
+                .any(open -> open.owner().equals(Optional.of(owner)))
+                .blockingGet();
+        if (!hasAny) {
+            throw CommandException.failed(owner + " has no prepared transactions in " + stream
+                    + "; headrace transaction list --open " + stream + " shows the owners");
+        }
     }
 
     @Command(name = "status", description = "Tells whether a transaction is open, and how it ended if not.")

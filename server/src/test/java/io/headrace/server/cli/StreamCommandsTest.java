@@ -273,6 +273,8 @@ final class StreamCommandsTest extends CommandTest {
         assertThat(isMisused("transaction abort " + stream)).contains("--open");
         assertThat(fails("stream delete --force " + stream))
                 .contains("prepared", prepared.get(0) + " of the owner job");
+        assertThat(fails("transaction abort --owner jo " + stream))
+                .contains("jo has no prepared transactions", "--open");
         ok("transaction abort --owner job " + stream);
         assertThat(fails("stream seal " + stream)).contains("the owner other").doesNotContain("the owner job");
         ok("stream seal --force " + stream);
