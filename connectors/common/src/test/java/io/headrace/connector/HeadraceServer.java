@@ -1,9 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.connector;
 
+import io.headrace.client.ClientOptions;
+import io.headrace.client.Credentials;
+import io.headrace.client.HeadraceClient;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,6 +61,14 @@ public final class HeadraceServer implements AutoCloseable {
             }
         }
         throw new IllegalStateException("no " + name + " in: " + ready);
+    }
+
+    /** A client of a server with {@code --security on}. */
+    public HeadraceClient connectAsAdministrator() throws IOException {
+        String password = Files.readString(Path.of(said("passwordFile"))).strip();
+        return HeadraceClient.connect(ClientOptions.of(URI.create(controller()))
+                .withTrust(Path.of(said("trust")))
+                .withCredentials(Credentials.password(said("user"), password)));
     }
 
     /** Everything that it has logged. */

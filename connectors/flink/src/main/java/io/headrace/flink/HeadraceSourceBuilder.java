@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 /** Settings of a {@link HeadraceSource}. Needed are a controller, the streams, and a deserializer. */
 public final class HeadraceSourceBuilder<T> {
     private static final Duration DISCOVERY_INTERVAL = Duration.ofMinutes(1);
-    private static final Duration HAND_OVER_WAIT = Duration.ofMinutes(1);
 
     private String controller = "";
     private String user = "";
@@ -115,7 +114,7 @@ public final class HeadraceSourceBuilder<T> {
         return this;
     }
 
-    /** How often to look for new streams that match the pattern; one minute by default, zero for never. */
+    /** How often to look for new streams that match the pattern, or replace sealed ones; one minute by default, zero for never. */
     public HeadraceSourceBuilder<T> discoveryInterval(Duration interval) {
         discoveryInterval = interval;
         return this;
@@ -123,8 +122,9 @@ public final class HeadraceSourceBuilder<T> {
 
     /**
      * How long a segment may wait for a checkpoint when several subtasks have read what came before, as after a merge. Before that
-     * checkpoint their last events may still be on their way through the job, and newer ones of the same keys could overtake them. One
-     * minute by default. Zero for no wait, which is the default of bounded jobs, since these often have no checkpoints.
+     * checkpoint their last events may still be on their way through the job, and newer ones of the same keys could overtake them. The
+     * source asks for that checkpoint at once. One minute by default. Zero for no wait, which is the default of bounded jobs that take no
+     * checkpoints.
      */
     public HeadraceSourceBuilder<T> handOverWait(Duration longest) {
         handOverWait = longest;
@@ -165,11 +165,7 @@ public final class HeadraceSourceBuilder<T> {
             throw new IllegalArgumentException("a source needs controller(...), such as tcp://127.0.0.1:9090");
         }
         checkStreams();
-        Duration wait = handOverWait;
-        if (wait == null) {
-            wait = end == null ? HAND_OVER_WAIT : Duration.ZERO;
-        }
-        if (discoveryInterval.isNegative() || wait.isNegative()) {
+        if (discoveryInterval.isNegative() || (handOverWait != null && handOverWait.isNegative())) {
             throw new IllegalArgumentException("discoveryInterval and handOverWait must not be negative");
         }
         ConnectionOptions connection = new ConnectionOptions(controller, user, passwordFile, tokenFile, trust);
@@ -181,7 +177,7 @@ public final class HeadraceSourceBuilder<T> {
                 end,
                 failOnDataLoss,
                 discoveryInterval,
-                wait,
+                handOverWait,
                 watermarksFromWriters,
                 retentionGroup);
         return new HeadraceSource<>(settings, events);

@@ -1,10 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
-import io.headrace.client.Administration;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.StreamName;
-import io.reactivex.rxjava3.core.Flowable;
+import io.headrace.connector.StreamPatterns;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -18,8 +17,6 @@ import java.util.regex.PatternSyntaxException;
  * @param pattern for {@code scope/stream}, by which streams are found that come later, too
  */
 record Subscription(List<StreamName> named, Optional<Pattern> pattern) {
-    private static final Pattern PLAIN_SCOPE = Pattern.compile("([\\w-]+)/.*");
-
     /** @throws IllegalArgumentException if the options name no streams, or in two ways */
     static Subscription of(Options options) {
         Optional<String> pattern = options.text(Options.SUBSCRIBE_PATTERN);
@@ -50,22 +47,9 @@ record Subscription(List<StreamName> named, Optional<Pattern> pattern) {
 
     /** The streams that there are now. On the driver. */
     List<StreamName> streams(HeadraceClient client) {
-        return pattern.map(fitting ->
-                        Answers.await(find(client.administration(), fitting).toList()))
+        return pattern.map(fitting -> Answers.await(
+                        StreamPatterns.find(client.administration(), fitting).toList()))
                 .orElse(named);
-    }
-
-    private static Flowable<StreamName> find(Administration all, Pattern fitting) {
-        var plain = PLAIN_SCOPE.matcher(fitting.pattern());
-        Flowable<String> scopes =
-                plain.matches() ? Flowable.just(plain.group(1)) : all.scopes().filter(scope -> !isInternal(scope));
-        return scopes.concatMap(all::streams)
-                .filter(stream -> !isInternal(stream.name())
-                        && fitting.matcher(stream.toString()).matches());
-    }
-
-    private static boolean isInternal(String name) {
-        return name.startsWith("_");
     }
 
     /** Whether a stream belongs to this, if it is there. */

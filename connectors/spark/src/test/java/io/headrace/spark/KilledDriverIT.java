@@ -99,6 +99,6 @@ final class KilledDriverIT extends SparkTest {
     private Process start(StreamName source, StreamName target, String until, String... settings) throws IOException {
         List<String> all = new ArrayList<>(List.of(settings));
         all.add("spark.master=local[2]");
-        return CopyJob.start(folder, all, source, target, until);
+        return CopyJob.start(folder, all, SERVER.controller(), source, target, until);
     }
 }

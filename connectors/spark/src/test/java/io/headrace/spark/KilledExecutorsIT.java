@@ -23,12 +23,13 @@ final class KilledExecutorsIT extends SparkTest {
                     List.of(
                             "spark.master=" + cluster.master(),
                             "spark.executor.memory=512m",
-                            "spark.executor.extraClassPath=" + System.getProperty("java.class.path"),
+                            "spark.executor.extraClassPath=" + SparkProcess.classPath(),
                             "spark.executor.extraJavaOptions=-Dlogback.configurationFile="
                                     + System.getProperty("logback.configurationFile", ""),
                             "spark.speculation=true",
                             "spark.speculation.task.duration.threshold=1s",
                             CopyJob.HANGING),
+                    SERVER.controller(),
                     source,
                     target,
                     "killed");

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
+import static io.headrace.connector.Seconds.nextSecond;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -100,13 +101,18 @@ final class ReadingIT extends SparkTest {
     @Test
     void partsOfSegments(@TempDir Path checkpoint) throws Exception {
         StreamName stream = stream("limited", 1);
+        List<Long> ends = new ArrayList<>();
         for (int part = 0; part < 4; part++) {
             write(stream, part * 10, (part + 1) * 10);
-            long second = System.currentTimeMillis() / 1000;
-            while (System.currentTimeMillis() / 1000 == second) {
-                Thread.onSpinWait();
-            }
+            ends.add(nextSecond().toEpochMilli());
         }
+        assertThat(values(batch(stream)
+                        .option("startingTimestamp", ends.get(0))
+                        .option("endingTimestamp", ends.get(2))
+                        .load()))
+                .hasSize(200)
+                .contains("0:10", "9:29");
+
         Dataset<Row> divided = batch(stream).option("minPartitions", 3).load();
         assertThat(divided.rdd().getNumPartitions()).isBetween(3, 4);
         assertThat(numbers(values(divided))).isEqualTo(upTo(40));
@@ -193,7 +199,7 @@ final class ReadingIT extends SparkTest {
         DataStreamReader reader = SPARK.readStream()
                 .format("headrace")
                 .option("controller", SERVER.controller())
-                .option("subscribePattern", "shop/found-.*")
+                .option("subscribePattern", "elsewhere/found|shop/found-.*")
                 .option("startingOffsets", "earliest");
         assertThat(all(readAvailable(reader, checkpoint))).hasSize(10);
         write(stream("found-2", 1), 1, 2);

@@ -4,18 +4,20 @@ package io.headrace.spark;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.headrace.client.ClientOptions;
-import io.headrace.client.Credentials;
 import io.headrace.client.HeadraceClient;
+import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.connector.HeadraceServer;
 import io.headrace.connector.Logged;
 import io.headrace.connector.OpenIdProvider;
+import io.headrace.connector.ProcessTree;
 import io.headrace.connector.Secrets;
-import java.net.URI;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.spark.sql.Dataset;
@@ -23,6 +25,7 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.streaming.Trigger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 final class SecurityIT extends SparkTest {
@@ -47,9 +50,9 @@ final class SecurityIT extends SparkTest {
                             Files.writeString(folder.resolve("token"), token + "\n")
                                     .toString(),
                     "trust", server.said("trust"));
-            createStream(server, password, "s/a");
+            createStream(server, "s/a");
             writeAndRead(asUser, "s/a", folder.resolve("user-checkpoint"), secrets);
-            createStream(server, password, "s/b");
+            createStream(server, "s/b");
             writeAndRead(byToken, "s/b", folder.resolve("token-checkpoint"), secrets);
 
             assertThatThrownBy(() -> SPARK.read()
@@ -62,6 +65,38 @@ final class SecurityIT extends SparkTest {
                     .hasStackTraceContaining("RejectedException");
             assertThat(logged.text()).contains("s/a", "s/b").doesNotContain(secrets);
             assertThat(server.logged()).doesNotContain(secrets);
+        }
+    }
+
+    /** In it, what encrypts has other names than elsewhere. */
+    @Test
+    @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
+    void theFinalJarEncryptsAndLogsIn(@TempDir Path folder) throws Exception {
+        try (HeadraceServer server = HeadraceServer.start(folder, "--security", "on");
+                HeadraceClient client = server.connectAsAdministrator()) {
+            StreamName source = StreamName.of("s/source");
+            StreamName target = StreamName.of("s/target");
+            createStream(server, source.toString());
+            createStream(server, target.toString());
+            client.writer(source, Serializers.utf8())
+                    .write("0:0")
+                    .ignoreElement()
+                    .blockingAwait();
+            List<String> settings = new ArrayList<>(List.of("spark.master=local[2]"));
+            List.of("user", "passwordFile", "trust")
+                    .forEach(name -> settings.add(CopyJob.OPTION + name + "=" + server.said(name)));
+            Process driver = CopyJob.start(folder, settings, server.controller(), source, target, "all");
+            try {
+                assertThat(driver.waitFor(CopyJob.MINUTES, TimeUnit.MINUTES)).isTrue();
+                assertThat(driver.exitValue()).as(CopyJob.log(folder)).isZero();
+            } finally {
+                ProcessTree.kill(driver);
+            }
+            assertThat(client.reader(target, Serializers.utf8())
+                            .events()
+                            .blockingFirst()
+                            .value())
+                    .isEqualTo("0:0");
         }
     }
 
@@ -101,11 +136,8 @@ final class SecurityIT extends SparkTest {
         assertThat(Secrets.contents(checkpoint)).contains(stream).doesNotContain(secrets);
     }
 
-    private static void createStream(HeadraceServer server, String password, String stream) {
-        ClientOptions options = ClientOptions.of(URI.create(server.controller()))
-                .withTrust(Path.of(server.said("trust")))
-                .withCredentials(Credentials.password(server.said("user"), password));
-        try (HeadraceClient client = HeadraceClient.connect(options)) {
+    private static void createStream(HeadraceServer server, String stream) throws IOException {
+        try (HeadraceClient client = server.connectAsAdministrator()) {
             client.administration()
                     .createScope("s")
                     .ignoreElement()

@@ -1,16 +1,38 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** A driver, or a part of a cluster, in a process of its own, with the classes of these tests. */
+/** A driver, or a part of a cluster, in a process of its own, with the final jar of the connector and the classes of these tests. */
 final class SparkProcess {
+    /** What the final jar is made of, and Spark does not have. */
+    private static final Pattern IN_FINAL_JAR =
+            Pattern.compile(".*/(classes|headrace-[^/]*\\.jar|io/vertx/.*|io/reactivex/.*)");
+
     private SparkProcess() {}
+
+    static String classPath() throws IOException {
+        try (Stream<Path> built = Files.list(Path.of("target").toAbsolutePath())) {
+            Path jar = built.filter(
+                            file -> file.getFileName().toString().matches("headrace-connector-spark-[^a-z]*\\.jar"))
+                    .findFirst()
+                    .orElseThrow(
+                            () -> new IOException("target has no jar of the connector: build it with mvn package"));
+            return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
+                    .filter(entry -> !IN_FINAL_JAR.matcher(entry).matches())
+                    .collect(Collectors.joining(File.pathSeparator, jar + File.pathSeparator, ""));
+        }
+    }
 
     /**
      * Starts a program.
@@ -26,7 +48,7 @@ final class SparkProcess {
                 "-Djava.net.preferIPv4Stack=true",
                 "-Dlogback.configurationFile=" + System.getProperty("logback.configurationFile", "")));
         settings.forEach(setting -> command.add("-D" + setting));
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), program));
+        command.addAll(List.of("-cp", classPath(), program));
         command.addAll(List.of(arguments));
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)

@@ -67,8 +67,9 @@ public final class TransactionCommitter implements Committer<PreparedTransaction
             signal(asked.request(), answer(asked), lost);
         }
         if (!lost.isEmpty()) {
-            throw new IOException("the events of " + lost.size() + " transactions are lost: " + String.join("; ", lost)
-                    + ". To go on without them, set sink.lost-transaction to ignore");
+            throw new IOException(
+                    "the events of " + lost.size() + " transactions are lost: " + String.join("; ", lost)
+                            + ". To go on without them, set failOnLostTransaction(false), in SQL 'sink.lost-transaction' = 'ignore'");
         }
     }
 

@@ -3,7 +3,6 @@ package io.headrace.flink.source;
 
 import io.headrace.client.Event;
 import io.headrace.client.HeadraceClient;
-import io.headrace.client.NotFoundException;
 import io.headrace.client.ReaderOptions;
 import io.headrace.client.SegmentEvent;
 import io.headrace.client.SegmentRange;
@@ -106,8 +105,9 @@ final class SegmentFetch implements SplitReader<Event<byte[]>, SegmentSplit> {
     /** Retention was faster than the job. */
     private SegmentRecords skip(SegmentSplit split, long startOffset) throws IOException {
         boolean isGone = startOffset < 0;
-        if (isGone) {
-            requireSameStream(split);
+        if (isGone
+                && StreamSearch.isDeleted(client.administration(), streamOf(split), SegmentNames.id(split.splitId()))) {
+            throw new IOException(StreamSearch.deleted(streamOf(split).toString()));
         }
         // The server does not remember how long a segment was. Only a job that ends within it knows what it misses.
         long end = isGone ? split.end() : Math.min(startOffset, split.end());
@@ -129,23 +129,6 @@ final class SegmentFetch implements SplitReader<Event<byte[]>, SegmentSplit> {
         splits.put(left.splitId(), left);
         read(left);
         return SegmentRecords.none();
-    }
-
-    /** A stream knows what has followed its segments, also when they are gone. */
-    private void requireSameStream(SegmentSplit split) throws IOException {
-        StreamName stream = streamOf(split);
-        try {
-            client.administration()
-                    .successors(stream, SegmentNames.id(split.splitId()))
-                    .ignoreElement()
-                    .blockingAwait();
-        } catch (NotFoundException e) {
-            // Without the cause, which is what Flink would show first, and gives no advice.
-            throw new IOException("the stream " + stream
-                    + " was deleted since the job has read it, and perhaps created again. To read the"
-                    + " new one, start the job without the state of this source: give the source another uid, and allow"
-                    + " non-restored state");
-        }
     }
 
     private static final String ADVICE =

@@ -16,6 +16,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,7 +105,6 @@ final class SegmentLedger {
         }
     }
 
-    private final long handOverWaitMillis;
     private final Map<String, Entry> entries = new HashMap<>();
     private final Set<Integer> readers = new TreeSet<>();
 
@@ -112,11 +113,6 @@ final class SegmentLedger {
 
     /** What was finished, but not for good, when a checkpoint began, by its number. */
     private final NavigableMap<Long, List<String>> finishedAt = new TreeMap<>();
-
-    /** @param handOverWaitMillis the bound in rule 7 */
-    SegmentLedger(long handOverWaitMillis) {
-        this.handOverWaitMillis = handOverWaitMillis;
-    }
 
     /** Goes on from a checkpoint, when all readers have reported what theirs have. */
     void restore(Collection<KnownSegment> segments, int parallelism) {
@@ -306,9 +302,10 @@ final class SegmentLedger {
      * and neighbours in a stream go to the same reader, so that most of those that will be merged have one.
      *
      * @param parallelism number of readers that there will be; all that may have segments must be back, others may come later
+     * @param handOverWaitMillis the bound in rule 7
      * @return new segments of readers
      */
-    Map<Integer, List<SegmentSplit>> assign(int parallelism, long nowMillis) {
+    Map<Integer, List<SegmentSplit>> assign(int parallelism, long nowMillis, long handOverWaitMillis) {
         Map<Integer, List<SegmentSplit>> assigned = new LinkedHashMap<>();
         if (!awaited.isEmpty() || readers.isEmpty()) {
             return assigned;
@@ -330,7 +327,10 @@ final class SegmentLedger {
                 .thenComparing(entry -> entry.split.splitId()));
         int last = NOBODY;
         for (Entry entry : ready) {
-            int reader = whoMay(entry, nowMillis);
+            if (entry.readyMillis == NOT_READY) {
+                entry.readyMillis = nowMillis;
+            }
+            int reader = nowMillis - entry.readyMillis >= handOverWaitMillis ? ANYBODY : whoMay(entry);
             if (reader == ANYBODY) {
                 reader = choose(entry, loads, last, share);
             }
@@ -359,13 +359,7 @@ final class SegmentLedger {
     }
 
     /** The reader that alone may have a segment now, by rule 7. */
-    private int whoMay(Entry entry, long nowMillis) {
-        if (entry.readyMillis == NOT_READY) {
-            entry.readyMillis = nowMillis;
-        }
-        if (nowMillis - entry.readyMillis >= handOverWaitMillis) {
-            return ANYBODY;
-        }
+    private int whoMay(Entry entry) {
         int only = ANYBODY;
         for (String name : entry.predecessors) {
             Entry before = entries.get(name);
@@ -393,6 +387,25 @@ final class SegmentLedger {
                 .min(Map.Entry.comparingByValue())
                 .map(Map.Entry::getKey)
                 .orElse(NOBODY);
+    }
+
+    /** Segments that wait for nothing but a complete checkpoint, by rule 7. */
+    Set<String> awaitingCheckpoint() {
+        Set<String> waiting = new HashSet<>();
+        entries.forEach((name, entry) -> {
+            if (isReady(entry) && whoMay(entry) == NOBODY) {
+                waiting.add(name);
+            }
+        });
+        return waiting;
+    }
+
+    /** Whether a stream may have segments that are {@linkplain #open open}. Any stream may while a reader is awaited. */
+    Predicate<String> openStreams() {
+        if (!awaited.isEmpty()) {
+            return stream -> true;
+        }
+        return open().stream().map(SegmentNames::stream).collect(Collectors.toSet())::contains;
     }
 
     /** Whether all that follows a finished segment is being read, or was. */

@@ -8,10 +8,12 @@ import io.headrace.connector.SharedClient;
 import io.headrace.flink.StartingPosition;
 import io.headrace.flink.source.SegmentLedger.Follower;
 import io.headrace.flink.source.StreamSearch.Begun;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -36,13 +38,21 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     /** How often to look whether something that waited for time, or has failed, can go on. */
     private static final long TICK_MILLIS = 250;
 
+    private static final Duration HAND_OVER_WAIT = Duration.ofMinutes(1);
+
     private final SplitEnumeratorContext<SegmentSplit> context;
     private final SourceSettings settings;
-    private final SegmentLedger ledger;
+    private final SegmentLedger ledger = new SegmentLedger();
     private final CheckpointCuts cuts = new CheckpointCuts();
 
     /** Where reading ends, for each stream that was begun. */
     private final SortedMap<String, Map<Long, Long>> ends = new TreeMap<>();
+
+    /** Of each stream that was found sealed, the id of one of its last segments: another stream of its name does not know that one. */
+    private final SortedMap<String, Long> sealed = new TreeMap<>();
+
+    /** Segments for which a checkpoint was triggered, and that still wait for one. */
+    private final Set<String> triggeredFor = new HashSet<>();
 
     /** Subtasks that hold back event time after a finished segment, by its name. */
     private final Map<String, Integer> holding = new HashMap<>();
@@ -70,17 +80,18 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     private volatile boolean isClosed;
     private @Nullable SharedClient client;
     private @Nullable StreamSearch search;
+    private @Nullable JobCheckpoints checkpoints;
 
     /** @param state of the checkpoint to go on from; null to begin anew */
     public SourceEnumerator(
             SplitEnumeratorContext<SegmentSplit> context, SourceSettings settings, @Nullable SourceState state) {
         this.context = context;
         this.settings = settings;
-        this.ledger = new SegmentLedger(settings.handOverWait().toMillis());
         this.nextSearchMillis = nowMillis();
         if (state != null) {
             isBegun = state.isBegun();
             ends.putAll(state.ends());
+            sealed.putAll(state.sealed());
             ledger.restore(state.segments(), context.currentParallelism());
         }
     }
@@ -90,6 +101,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         SharedClient shared = SharedClient.of(settings.connection());
         client = shared;
         search = new StreamSearch(shared.client(), settings);
+        checkpoints = new JobCheckpoints(context);
         context.metricGroup().setUnassignedSplitsGauge(() -> unassigned);
         context.callAsync(() -> true, (tick, never) -> goOn(), 0, TICK_MILLIS);
     }
@@ -114,7 +126,9 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         // A stream that has appeared since the job began is new as a whole.
         boolean isNew = isBegun && settings.streams().isEmpty();
         StartingPosition start = isNew ? StartingPosition.earliest() : settings.start();
-        context.callAsync(() -> questions.begin(known, start), this::found);
+        Map<String, Long> read = new HashMap<>(sealed);
+        read.keySet().removeIf(ledger.openStreams());
+        context.callAsync(() -> questions.begin(known, read, start), this::found);
     }
 
     private void found(@Nullable List<Begun> begun, @Nullable Throwable failure) {
@@ -130,6 +144,9 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
             LOG.warn("Looking for new streams has failed, and will be tried again", failure);
         } else {
             for (Begun one : begun) {
+                if (sealed.remove(one.stream()) != null && !settings.streams().isEmpty()) {
+                    throw new IllegalStateException(StreamSearch.deleted(one.stream()));
+                }
                 LOG.info(
                         "Beginning to read {}, {} segments",
                         one.stream(),
@@ -140,9 +157,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
             isBegun = true;
         }
         boolean isOver = begun != null
-                && (!settings.streams().isEmpty()
-                        || settings.end() != null
-                        || settings.discoveryInterval().isZero());
+                && (settings.end() != null || settings.discoveryInterval().isZero());
         nextSearchMillis = isOver
                 ? Long.MAX_VALUE
                 : nowMillis()
@@ -188,8 +203,24 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
             return;
         }
         followers.forEach(ledger::follow);
+        if (settings.end() == null) {
+            noteSealed(followers);
+        }
         follow();
         assign();
+    }
+
+    private void noteSealed(Map<String, List<Follower>> followers) {
+        Map<String, Long> last = new TreeMap<>();
+        followers.forEach((segment, next) -> {
+            if (next.isEmpty()) {
+                last.put(SegmentNames.stream(segment), SegmentNames.id(segment));
+            }
+        });
+        sealed.putAll(last);
+        last.keySet().stream()
+                .filter(ledger.openStreams().negate())
+                .forEach(stream -> LOG.info("{} is sealed, and was read to its end", stream));
     }
 
     private void assign() {
@@ -197,11 +228,13 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         if (!ending.isEmpty() || !registered.keySet().containsAll(ledger.readers())) {
             return; // what is assigned to a subtask that has ended fails the job
         }
-        Map<Integer, List<SegmentSplit>> assigned = ledger.assign(context.currentParallelism(), nowMillis());
+        Map<Integer, List<SegmentSplit>> assigned = ledger.assign(
+                context.currentParallelism(), nowMillis(), handOverWait().toMillis());
         if (!assigned.isEmpty()) {
             context.assignSplits(new SplitsAssignment<>(assigned));
         }
         unassigned = ledger.unassigned();
+        triggerCheckpoint();
         releaseTime();
         tellShared(registered.keySet());
         if (settings.end() != null && isBegun && ledger.isDone()) {
@@ -209,6 +242,22 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
                 ledger.retire(subtask);
                 context.signalNoMoreSplits(subtask);
             });
+        }
+    }
+
+    private Duration handOverWait() {
+        boolean hasCheckpoints = checkpoints != null && checkpoints.areEnabled();
+        return Objects.requireNonNullElse(
+                settings.handOverWait(), hasCheckpoints || settings.end() == null ? HAND_OVER_WAIT : Duration.ZERO);
+    }
+
+    /** Once for each segment that waits for a checkpoint: if that one fails, the next comes at its usual time. */
+    private void triggerCheckpoint() {
+        Set<String> waiting = ledger.awaitingCheckpoint();
+        triggeredFor.retainAll(waiting);
+        if (!triggeredFor.containsAll(waiting) && checkpoints != null && checkpoints.trigger()) {
+            LOG.info("Triggered a checkpoint for {} merged segments", waiting.size());
+            triggeredFor.addAll(waiting);
         }
     }
 
@@ -292,7 +341,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     public SourceState snapshotState(long checkpoint) {
         List<KnownSegment> segments = ledger.checkpoint(checkpoint);
         cuts.begin(checkpoint, segments);
-        return new SourceState(isBegun, ends, segments);
+        return new SourceState(isBegun, ends, sealed, segments);
     }
 
     @Override

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param streams each {@code scope/stream}; empty if there is a pattern
  * @param streamPattern regular expression; empty if there are streams
  * @param end null for a job that goes on for ever
+ * @param handOverWait null for the default, which depends on whether the job takes checkpoints
  * @param retentionGroup the reader group that is told with each checkpoint what may be deleted; empty for none
  */
 public record SourceSettings(
@@ -25,7 +26,7 @@ public record SourceSettings(
         @Nullable StoppingPosition end,
         boolean failOnDataLoss,
         Duration discoveryInterval,
-        Duration handOverWait,
+        @Nullable Duration handOverWait,
         boolean watermarksFromWriters,
         String retentionGroup)
         implements Serializable {

@@ -12,10 +12,16 @@ import java.util.TreeMap;
  *
  * @param isBegun whether it is known where the job has begun
  * @param ends where reading ends, by id of the segment, for each {@code scope/stream} that was begun; none if it goes on for ever
+ * @param sealed the id of one of the last segments, for each {@code scope/stream} that was found sealed
  */
-public record SourceState(boolean isBegun, SortedMap<String, Map<Long, Long>> ends, List<KnownSegment> segments) {
+public record SourceState(
+        boolean isBegun,
+        SortedMap<String, Map<Long, Long>> ends,
+        SortedMap<String, Long> sealed,
+        List<KnownSegment> segments) {
     public SourceState {
         ends = Collections.unmodifiableSortedMap(new TreeMap<>(ends));
+        sealed = Collections.unmodifiableSortedMap(new TreeMap<>(sealed));
         segments = List.copyOf(segments);
     }
 }

@@ -14,7 +14,8 @@ import org.apache.flink.core.io.SimpleVersionedSerializer;
 
 /** The enumerator's part of savepoints. Reads all versions that there were. */
 public final class SourceStateSerializer implements SimpleVersionedSerializer<SourceState> {
-    private static final int VERSION = 1;
+    /** Version 1 ends before the sealed streams. */
+    private static final int VERSION = 2;
 
     @Override
     public int getVersion() {
@@ -40,6 +41,11 @@ public final class SourceStateSerializer implements SimpleVersionedSerializer<So
                 write(segment.predecessors(), out);
                 out.writeBoolean(segment.successors().isPresent());
                 write(segment.successors().orElse(List.of()), out);
+            }
+            out.writeInt(state.sealed().size());
+            for (Map.Entry<String, Long> stream : state.sealed().entrySet()) {
+                out.writeUTF(stream.getKey());
+                out.writeLong(stream.getValue());
             }
         });
     }
@@ -67,7 +73,11 @@ public final class SourceStateSerializer implements SimpleVersionedSerializer<So
                 segments.add(
                         new KnownSegment(split, predecessors, isFollowed ? Optional.of(successors) : Optional.empty()));
             }
-            return new SourceState(isBegun, ends, segments);
+            SortedMap<String, Long> sealed = new TreeMap<>();
+            for (int left = version == 1 ? 0 : in.readInt(); left > 0; left--) {
+                sealed.put(in.readUTF(), in.readLong());
+            }
+            return new SourceState(isBegun, ends, sealed, segments);
         });
     }
 

@@ -4,6 +4,7 @@ package io.headrace.flink.source;
 import io.headrace.client.Administration;
 import io.headrace.client.EventReader;
 import io.headrace.client.HeadraceClient;
+import io.headrace.client.NotFoundException;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration.Retention;
@@ -14,6 +15,7 @@ import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
 import io.headrace.client.internal.read.SuccessorSearch;
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.connector.StreamPatterns;
 import io.headrace.flink.StartingPosition;
 import io.headrace.flink.StoppingPosition;
 import io.headrace.flink.source.SegmentLedger.Follower;
@@ -36,7 +38,6 @@ import java.util.regex.Pattern;
  */
 final class StreamSearch {
     private static final int QUESTIONS_AT_ONCE = 32;
-    private static final String META_CHARACTERS = "\\[](){}.*+?^$|";
 
     /**
      * A stream at which reading begins.
@@ -55,31 +56,48 @@ final class StreamSearch {
         this.settings = settings;
     }
 
-    /** Finds the streams to read that are not known yet, and where to begin with each. */
-    List<Begun> begin(Set<String> known, StartingPosition start) {
+    /**
+     * Finds the streams to read that are not known yet, and where to begin with each.
+     *
+     * @param read known streams that are sealed and were read to their ends, each with one of its segments. Another stream that has the
+     *     name of one of these now is not known
+     */
+    List<Begun> begin(Set<String> known, Map<String, Long> read, StartingPosition start) {
         List<Begun> begun = new ArrayList<>();
         for (String stream : settings.streams().isEmpty() ? matching() : settings.streams()) {
+            StreamName name = StreamName.of(stream);
+            Long segment = read.get(stream);
             if (!known.contains(stream)) {
-                begun.add(begin(StreamName.of(stream), start));
+                begun.add(begin(name, start));
+            } else if (segment != null
+                    && isDeleted(administration, name, segment)
+                    && administration.streamExists(name).blockingGet()) {
+                begun.add(begin(name, StartingPosition.earliest()));
             }
         }
         return begun;
     }
 
+    /** Whether the stream of a segment was deleted: a stream knows what has followed its segments, also when they are gone. */
+    static boolean isDeleted(Administration administration, StreamName stream, long segment) {
+        try {
+            administration.successors(stream, segment).ignoreElement().blockingAwait();
+            return false;
+        } catch (NotFoundException e) {
+            return true;
+        }
+    }
+
+    /** What a job fails with if it finds another stream in place of the one that it has read. */
+    static String deleted(String stream) {
+        return "the stream " + stream + " was deleted since the job has read it, and perhaps created again. To read the"
+                + " new one, start the job without the state of this source: give the source another uid, and allow"
+                + " non-restored state";
+    }
+
     private List<String> matching() {
-        String text = settings.streamPattern();
-        Pattern pattern = Pattern.compile(text);
-        String scope = text.substring(0, Math.max(0, text.indexOf('/')));
-        boolean isOneScope = !scope.isEmpty() && scope.chars().noneMatch(c -> META_CHARACTERS.indexOf(c) >= 0);
-        Flowable<String> scopes = isOneScope
-                ? administration
-                        .scopeExists(scope)
-                        .flatMapPublisher(exists -> exists ? Flowable.just(scope) : Flowable.empty())
-                : administration.scopes().filter(one -> !one.startsWith("_"));
-        return scopes.concatMap(administration::streams)
-                .filter(stream -> !stream.name().startsWith("_"))
+        return StreamPatterns.find(administration, Pattern.compile(settings.streamPattern()))
                 .map(StreamName::toString)
-                .filter(stream -> pattern.matcher(stream).matches())
                 .sorted()
                 .toList()
                 .blockingGet();

@@ -98,6 +98,7 @@ final class StreamTableSource implements ScanTableSource, SupportsReadingMetadat
                         metadata,
                         context.createTypeInformation(producedType)));
         options.getOptional(TableOptions.DISCOVERY_INTERVAL).ifPresent(source::discoveryInterval);
+        options.getOptional(TableOptions.HAND_OVER_WAIT).ifPresent(source::handOverWait);
         if (options.get(TableOptions.BOUNDED_MODE) != TableOptions.BoundedMode.UNBOUNDED) {
             source.boundedBy(end());
         }

@@ -73,6 +73,10 @@ final class TableOptions {
             .durationType()
             .noDefaultValue()
             .withDescription("How often to look for new streams of the pattern; 0 for never.");
+    static final ConfigOption<Duration> HAND_OVER_WAIT = key("scan.hand-over-wait")
+            .durationType()
+            .noDefaultValue()
+            .withDescription("How long a merged segment may wait for a checkpoint, which keeps its keys in order.");
     static final ConfigOption<Missing> TRUNCATED = key("scan.truncated")
             .enumType(Missing.class)
             .defaultValue(Missing.FAIL)
@@ -117,6 +121,7 @@ final class TableOptions {
             BOUNDED_CUTS,
             BOUNDED_MILLIS,
             DISCOVERY_INTERVAL,
+            HAND_OVER_WAIT,
             TRUNCATED,
             RETENTION_GROUP,
             GUARANTEE,

@@ -3,6 +3,7 @@ package io.headrace.flink.sink;
 
 import static io.headrace.flink.Jobs.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.headrace.client.Event;
@@ -23,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.serialization.SimpleStringSchema;
 import org.apache.flink.api.common.typeinfo.Types;
@@ -106,6 +108,44 @@ final class SinkIT {
             assertThat(logged.text())
                     .containsPattern("WARN Transaction .*" + message + ".*another job has gone on from the same one");
         }
+    }
+
+    @Test
+    void aLostTransactionKeepsAJobFromStartingUnlessThatIsIgnored() throws Exception {
+        StreamName from = stream("lost-from");
+        StreamName to = stream("lost-to");
+        JobClient job = copy(from, sink(to), 1, "");
+        send(job, from, "lost");
+        String savepoint = Jobs.savepoint(job, folder);
+        Jobs.cancel(job);
+        OpenTransaction lost = open(to).get(0);
+        client.transactions(to).abortAll(lost.owner().orElseThrow()).blockingAwait();
+
+        JobClient failing = copy(from, sink(to), 1, savepoint);
+        assertThatThrownBy(() -> failing.getJobExecutionResult().get(Jobs.PATIENCE_SECONDS, TimeUnit.SECONDS))
+                .hasStackTraceContaining(lost.id().toString())
+                .hasStackTraceContaining("failOnLostTransaction");
+
+        JobClient ignoring = copy(from, sink(to).failOnLostTransaction(false), 1, savepoint);
+        send(ignoring, from, "kept");
+        Jobs.stop(ignoring, folder);
+        assertThat(read(to)).containsExactly("kept");
+        assertThat(METRICS.sum(ignoring, "numBytesSend")).isGreaterThanOrEqualTo("kept".length());
+    }
+
+    @Test
+    void anEventThatIsRefusedFailsTheJobAndIsCounted() throws Exception {
+        StreamName sealed = stream("sealed");
+        client.administration().sealStream(sealed).blockingAwait();
+        StreamExecutionEnvironment env = environment("");
+        env.fromData("order")
+                .sinkTo(sink(sealed)
+                        .deliveryGuarantee(DeliveryGuarantee.AT_LEAST_ONCE)
+                        .build());
+        JobClient job = start(env);
+        assertThatThrownBy(() -> job.getJobExecutionResult().get(Jobs.PATIENCE_SECONDS, TimeUnit.SECONDS))
+                .hasStackTraceContaining("an event for " + sealed + " is lost");
+        assertThat(METRICS.sum(job, "numRecordsSendErrors")).isEqualTo(1);
     }
 
     /** With three subtasks, the state of the second one goes to another than the one that replaces it. */

@@ -140,16 +140,12 @@ final class LedgerSchedule {
             toLedger.add(new ToLedger(i, List.of(), "", 0));
         }
         given.put(1L, new HashMap<>());
-        ledger = newLedger();
+        ledger = new SegmentLedger();
         beginAnew();
     }
 
     private static <K, V> V of(Map<K, V> map, K key) {
         return Objects.requireNonNull(map.get(key));
-    }
-
-    private SegmentLedger newLedger() {
-        return new SegmentLedger(broken.contains(Rule.WAIT_FOR_CHECKPOINT) ? 0 : Long.MAX_VALUE);
     }
 
     private void beginAnew() {
@@ -334,7 +330,7 @@ final class LedgerSchedule {
     }
 
     private void assign(long now) {
-        ledger.assign(readers.size(), now)
+        ledger.assign(readers.size(), now, broken.contains(Rule.WAIT_FOR_CHECKPOINT) ? 0 : Long.MAX_VALUE)
                 .forEach((reader, splits) -> splits.forEach(split -> {
                     given.lastEntry()
                             .getValue()
@@ -431,7 +427,7 @@ final class LedgerSchedule {
     }
 
     private void restoreLedger() {
-        ledger = newLedger();
+        ledger = new SegmentLedger();
         if (last.number == 0) {
             beginAnew();
         } else {

@@ -44,16 +44,16 @@ final class SegmentLedgerTest {
 
     @Test
     void neighboursGoTogetherAndReadersShareTheLoad() {
-        SegmentLedger ledger = new SegmentLedger(0);
+        SegmentLedger ledger = new SegmentLedger();
         ledger.begin(IntStream.range(0, 10)
                 .mapToObj(i -> new SegmentSplit("s/a/" + i + ".#epoch.0", i / 10.0, 0, Long.MAX_VALUE, false))
                 .toList());
         ledger.register(0, Set.of());
-        assertThat(ledger.assign(4, 0).get(0)).extracting(SegmentSplit::low).containsExactly(0.0, 0.1, 0.2);
+        assertThat(ledger.assign(4, 0, 0).get(0)).extracting(SegmentSplit::low).containsExactly(0.0, 0.1, 0.2);
         ledger.register(1, Set.of());
         ledger.register(2, Set.of());
         ledger.register(3, Set.of());
-        var rest = ledger.assign(4, 0);
+        var rest = ledger.assign(4, 0, 0);
         assertThat(rest.keySet()).containsExactly(1, 2, 3);
         assertThat(rest.get(1)).extracting(SegmentSplit::low).containsExactly(0.3, 0.4, 0.5);
     }

@@ -32,11 +32,19 @@ final class SourceFormatsTest {
         SourceState state = new SourceState(
                 true,
                 new TreeMap<>(Map.of("s/a", Map.of(3L, 9L), "s/b", Map.of())),
+                new TreeMap<>(Map.of("s/b", 4L)),
                 List.of(
                         new KnownSegment(SPLIT, List.of(), Optional.of(List.of("s/a/3.#epoch.3"))),
                         new KnownSegment(SPLIT.at(0), List.of(SPLIT.splitId()), Optional.empty())));
         assertThat(states.deserialize(states.getVersion(), states.serialize(state)))
                 .isEqualTo(state);
+    }
+
+    @Test
+    void aStateOfTheFirstVersionHasNoSealedStreams() throws IOException {
+        byte[] bytes = HexFormat.of().parseHex("01" + "00000001" + "0003732f62" + "00000000" + "00000000");
+        assertThat(states.deserialize(1, bytes))
+                .isEqualTo(new SourceState(true, new TreeMap<>(Map.of("s/b", Map.of())), new TreeMap<>(), List.of()));
     }
 
     @Test

@@ -9,7 +9,7 @@ import org.apache.flink.table.api.TableResult;
 /**
  * A session in which a user adds two connectors to a Flink that has none, and writes with ours.
  *
- * <p>Arguments: host and port of the JobManager, controller, stream, jar of this connector, jar of the one for Kafka.
+ * <p>Arguments: host and port of the JobManager, options of the table, jar of this connector, jar of the one for Kafka.
  */
 final class AddedJars {
     private AddedJars() {}
@@ -21,10 +21,10 @@ final class AddedJars {
         settings.setString("rest.port", arguments[1]);
         TableEnvironment sql = TableEnvironment.create(
                 EnvironmentSettings.newInstance().withConfiguration(settings).build());
+        sql.executeSql("ADD JAR '" + arguments[3] + "'");
         sql.executeSql("ADD JAR '" + arguments[4] + "'");
-        sql.executeSql("ADD JAR '" + arguments[5] + "'");
         sql.executeSql("CREATE TABLE visits (page STRING) WITH ('connector' = 'headrace', 'format' = 'json',"
-                + " 'controller' = '" + arguments[2] + "', 'stream' = '" + arguments[3] + "')");
+                + arguments[2] + ")");
         sql.executeSql(
                 "CREATE TABLE old_visits (page STRING) WITH ('connector' = 'kafka', 'format' = 'json',"
                         + " 'topic' = 'visits', 'scan.startup.mode' = 'earliest-offset', 'properties.bootstrap.servers' = '127.0.0.1:9')");

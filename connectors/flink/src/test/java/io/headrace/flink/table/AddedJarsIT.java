@@ -11,7 +11,6 @@ import io.headrace.client.StreamName;
 import io.headrace.connector.HeadraceServer;
 import io.headrace.flink.FlinkProcesses;
 import java.io.File;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -19,15 +18,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The final jar in a session of SQL, beside Kafka's connector, on a Flink that has neither. */
+/** The final jar in a session of SQL, beside Kafka's connector, on a Flink that has neither, with encryption and a password. */
 @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
 final class AddedJarsIT {
 
     @Test
     void bothConnectorsCanBeAdded(@TempDir Path folder) throws Exception {
         StreamName stream = StreamName.of("shop/visits");
-        try (HeadraceServer server = HeadraceServer.start(Files.createDirectory(folder.resolve("server")));
-                HeadraceClient client = HeadraceClient.connect(URI.create(server.controller()));
+        try (HeadraceServer server =
+                        HeadraceServer.start(Files.createDirectory(folder.resolve("server")), "--security", "on");
+                HeadraceClient client = server.connectAsAdministrator();
                 FlinkProcesses flink =
                         FlinkProcesses.startWithoutConnector(Files.createDirectory(folder.resolve("flink")))) {
             var unused = client.administration().createScope("shop").blockingGet();
@@ -36,8 +36,13 @@ final class AddedJarsIT {
                     .blockingGet();
             flink.submitWithoutConnector(
                     AddedJars.class,
-                    server.controller(),
-                    stream.toString(),
+                    "'controller' = '%s', 'stream' = '%s', 'user' = '%s', 'password-file' = '%s', 'trust' = '%s'"
+                            .formatted(
+                                    server.controller(),
+                                    stream,
+                                    server.said("user"),
+                                    server.said("passwordFile"),
+                                    server.said("trust")),
                     FlinkProcesses.connector().toString(),
                     kafkaConnector());
             assertThat(client.reader(stream, Serializers.utf8())

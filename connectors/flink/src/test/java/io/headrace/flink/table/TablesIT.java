@@ -1,10 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.table;
 
+import static io.headrace.connector.Seconds.nextSecond;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.client.ClientOptions;
-import io.headrace.client.Credentials;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroupConfiguration;
@@ -19,7 +18,6 @@ import io.headrace.connector.OpenIdProvider;
 import io.headrace.connector.Secrets;
 import io.headrace.flink.Jobs;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -27,7 +25,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.apache.commons.io.FileUtils;
 import org.apache.flink.configuration.CheckpointingOptions;
 import org.apache.flink.configuration.Configuration;
@@ -66,9 +63,7 @@ final class TablesIT {
     TablesIT() throws IOException, GeneralSecurityException {
         server = provider.startServer(folder, "--watermark-period", "1s");
         password = Files.readString(Path.of(server.said("passwordFile"))).strip();
-        client = HeadraceClient.connect(ClientOptions.of(URI.create(server.controller()))
-                .withTrust(Path.of(server.said("trust")))
-                .withCredentials(Credentials.password(server.said("user"), password)));
+        client = server.connectAsAdministrator();
         var unused = client.administration().createScope("shop").blockingGet();
     }
 
@@ -272,22 +267,22 @@ final class TablesIT {
                 .create("readers", ReaderGroupConfiguration.of(stream))
                 .ignoreElement()
                 .blockingAwait();
+        String between = String.valueOf(nextSecond().toEpochMilli());
         write(stream, "{\"page\":\"b\"}");
         StreamTableEnvironment sql = environment();
-        sql.executeSql(
-                "CREATE TABLE log (page STRING) WITH (" + options(stream) + ", 'scan.bounded.mode' = 'latest-offset')");
-        String later = String.valueOf(System.currentTimeMillis() + TimeUnit.HOURS.toMillis(1));
+        sql.executeSql("CREATE TABLE log (page STRING) WITH (" + options(stream)
+                + ", 'scan.bounded.mode' = 'latest-offset', 'scan.hand-over-wait' = '1 s')");
         String cutText = cut.toText();
         assertThat(rows(sql, "log")).hasSize(2);
         assertThat(rows(sql, hints("startup", "latest-offset", "", ""))).isEmpty();
-        assertThat(rows(sql, hints("startup", "timestamp", "timestamp-millis", "0")))
-                .hasSize(2);
+        assertThat(rows(sql, hints("startup", "timestamp", "timestamp-millis", between)))
+                .containsExactly("+I[b]");
         assertThat(rows(sql, hints("startup", "specific-offsets", "specific-offsets", cutText)))
                 .containsExactly("+I[b]");
         assertThat(rows(sql, hints("startup", "group-offsets", "group", "shop/readers")))
                 .hasSize(2);
-        assertThat(rows(sql, hints("bounded", "timestamp", "timestamp-millis", later)))
-                .hasSize(2);
+        assertThat(rows(sql, hints("bounded", "timestamp", "timestamp-millis", between)))
+                .containsExactly("+I[a]");
         assertThat(rows(sql, hints("bounded", "specific-offsets", "specific-offsets", cutText)))
                 .containsExactly("+I[a]");
     }

@@ -1,0 +1,190 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.flink;
+
+import static io.headrace.flink.Jobs.PATIENCE_SECONDS;
+import static io.headrace.flink.Jobs.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.headrace.client.ReaderGroup;
+import io.headrace.client.ReaderGroupConfiguration;
+import io.headrace.client.ReaderGroupConfiguration.Retention;
+import io.headrace.client.StreamCut;
+import io.headrace.client.StreamName;
+import io.headrace.connector.Logged;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.apache.flink.core.execution.JobClient;
+import org.junit.jupiter.api.Test;
+
+/** Jobs whose streams are truncated, sealed and deleted. */
+final class DeletedDataIT extends SourceJobs {
+
+    @Test
+    void retentionIsToldHowFarAJobIs() throws Exception {
+        StreamName stream = stream("a", 2);
+        client.readerGroups(scope)
+                .create("group", ReaderGroupConfiguration.of(stream).withRetention(Retention.BY_CHECKPOINT))
+                .ignoreElement()
+                .blockingAwait();
+        ReaderGroup group = client.readerGroups(scope).group("group");
+        write(stream, 5);
+        start(source(stream).retentionGroup(scope + "/group"), 2, "");
+        awaitAll();
+        StreamCut read = admin.tail(stream).blockingGet();
+        await(() -> read.equals(group.releasedCuts().blockingGet().get(stream.toString())));
+    }
+
+    @Test
+    void whatRetentionHasDeletedIsAnErrorOrSkipped() throws Exception {
+        StreamName stream = stream("a", 1);
+        write(stream, 1);
+        JobClient job = start(source(stream), 1, "");
+        awaitAll();
+        String savepoint = stop(job);
+        long read = length(stream);
+        write(stream, 1);
+        long deleted = length(stream) - read;
+        admin.truncate(admin.tail(stream).blockingGet()).blockingAwait();
+        write(stream, 1);
+        JobClient failing = start(source(stream), 1, savepoint);
+        assertThatThrownBy(() -> failing.getJobExecutionResult().get())
+                .rootCause()
+                .hasMessageContaining("was deleted before the job has read it: " + deleted + " bytes")
+                .hasMessageContaining("failOnDataLoss(false)");
+        try (Logged logged = new Logged()) {
+            JobClient skipping = start(source(stream).failOnDataLoss(false), 1, savepoint);
+            await(() -> Kept.of(scope).size() == 2 * KEYS);
+            assertThat(Kept.of(scope)).contains("0/0", "0/2").doesNotContain("0/1");
+            assertThat(metrics.sum(skipping, "truncatedBytes")).isEqualTo(deleted);
+            assertThat(metrics.sum(skipping, "truncatedSegments")).isZero();
+            assertThat(logged.text()).containsPattern("WARN .*: " + deleted + " bytes of the segment " + stream);
+        }
+    }
+
+    @Test
+    void segmentsThatRetentionHasDeletedAreAnErrorOrCounted() throws Exception {
+        StreamName stream = stream("a", 1);
+        String begin = admin.tail(stream).blockingGet().toText();
+        write(stream, 1);
+        JobClient job = start(source(stream), 1, "");
+        awaitAll();
+        String savepoint = stop(job);
+        write(stream, 1);
+        String end = admin.tail(stream).blockingGet().toText();
+        long length = length(stream);
+        scale(stream, 1);
+        write(stream, 1);
+        scale(stream, 1);
+        admin.truncate(admin.tail(stream).blockingGet()).blockingAwait();
+        write(stream, 1);
+        JobClient failing = start(source(stream), 1, savepoint);
+        assertThatThrownBy(() -> failing.getJobExecutionResult().get())
+                .rootCause()
+                .hasMessageContaining("was deleted before the job has read it: the whole segment " + stream)
+                .hasMessageContaining("failOnDataLoss(false)");
+        try (Logged logged = new Logged()) {
+            JobClient skipping = start(source(stream).failOnDataLoss(false), 1, savepoint);
+            await(() -> Kept.of(scope).size() == 2 * KEYS);
+            assertThat(Kept.of(scope)).contains("0/0", "0/3").doesNotContain("0/1", "0/2");
+            assertThat(metrics.sum(skipping, "truncatedSegments")).isEqualTo(2);
+            assertThat(logged.text()
+                            .lines()
+                            .filter(line -> line.matches("WARN .*: the whole segment " + stream + ".*")))
+                    .hasSize(2);
+        }
+        JobClient bounded = start(
+                source(stream)
+                        .failOnDataLoss(false)
+                        .startingAt(StartingPosition.cuts(begin))
+                        .boundedBy(StoppingPosition.cuts(end)),
+                1,
+                "");
+        bounded.getJobExecutionResult().get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        assertThat(metrics.sum(bounded, "truncatedBytes")).isEqualTo(length);
+    }
+
+    @Test
+    void aStreamThatWasMadeAnewIsNotTakenForTheFormerOne() throws Exception {
+        StreamName stream = stream("a", 1);
+        write(stream, 1);
+        JobClient job = start(source(stream), 1, "");
+        awaitAll();
+        String savepoint = stop(job);
+        admin.sealStream(stream).blockingAwait();
+        admin.deleteStream(stream).ignoreElement().blockingAwait();
+        stream("a", 1);
+        write(stream, 1);
+        for (boolean failOnDataLoss : List.of(true, false)) {
+            JobClient failing = start(source(stream).failOnDataLoss(failOnDataLoss), 1, savepoint);
+            assertThatThrownBy(() -> failing.getJobExecutionResult().get())
+                    .rootCause()
+                    .hasMessageContaining("was deleted since the job has read it")
+                    .hasMessageContaining("another uid");
+        }
+    }
+
+    @Test
+    void aJobGoesOnFromASavepointOfAStreamThatWasSealed() throws Exception {
+        StreamName stream = stream("a", 2);
+        write(stream, 5);
+        JobClient job = start(source(stream), 2, "");
+        awaitAll();
+        String beforeSeal = stopWhenRunning(job);
+        write(stream, 5);
+        admin.sealStream(stream).blockingAwait();
+        job = start(source(stream), 3, beforeSeal);
+        awaitAll();
+        String afterSeal = stopWhenRunning(job);
+        job = start(source(stream), 1, afterSeal);
+        stopWhenRunning(job);
+        awaitAll();
+    }
+
+    @Test
+    void aStreamThatWasMadeAnewAfterItsEndFailsAJobThatNamesIt() throws Exception {
+        StreamName stream = stream("a", 2);
+        HeadraceSourceBuilder<String> source = source(stream).discoveryInterval(Duration.ofMillis(100));
+        String savepoint = stopWhenRunning(readSealed(stream, source));
+        replace(stream);
+        admin.sealStream(stream).blockingAwait();
+        JobClient failing = start(source, 1, savepoint);
+        assertThatThrownBy(() -> failing.getJobExecutionResult().get(PATIENCE_SECONDS, TimeUnit.SECONDS))
+                .rootCause()
+                .hasMessageContaining(stream + " was deleted since the job has read it")
+                .hasMessageContaining("another uid");
+    }
+
+    @Test
+    void aStreamThatWasMadeAnewAfterItsEndIsANewOneOfAPattern() throws Exception {
+        StreamName stream = stream("a", 2);
+        HeadraceSourceBuilder<String> source = source(stream)
+                .streams()
+                .streamPattern("elsewhere/a|" + stream)
+                .discoveryInterval(Duration.ofMillis(100));
+        JobClient job = readSealed(stream, source);
+        replace(stream);
+        awaitAll();
+        start(source, 1, stopWhenRunning(job));
+        write(stream, 5);
+        awaitAll();
+    }
+
+    /** Starts a job, and waits until it knows that it has read all of a stream. */
+    private JobClient readSealed(StreamName stream, HeadraceSourceBuilder<String> source) throws Exception {
+        write(stream, 5);
+        admin.sealStream(stream).blockingAwait();
+        try (Logged logged = new Logged()) {
+            JobClient job = start(source, 2, "");
+            await(() -> logged.text().contains(stream + " is sealed, and was read to its end"));
+            awaitAll();
+            return job;
+        }
+    }
+
+    private void replace(StreamName stream) {
+        admin.deleteStream(stream).ignoreElement().blockingAwait();
+        write(stream(stream.name(), 1), 5);
+    }
+}

@@ -1,0 +1,203 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.flink;
+
+import static io.headrace.flink.Jobs.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.client.EventWriter;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamName;
+import io.reactivex.rxjava3.core.Flowable;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.apache.flink.api.common.eventtime.WatermarkStrategy;
+import org.apache.flink.api.common.serialization.SimpleStringSchema;
+import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.flink.streaming.api.functions.ProcessFunction;
+import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
+import org.apache.flink.util.Collector;
+import org.junit.jupiter.api.Test;
+
+/** Watermarks of jobs that read. */
+final class EventTimeIT extends SourceJobs {
+
+    /** Tells with each event which event time has been reached. */
+    private static final class EventTime extends ProcessFunction<String, String> {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public void processElement(String event, Context context, Collector<String> out) {
+            out.collect(Long.toString(context.timerService().currentWatermark()));
+        }
+    }
+
+    @Test
+    void subtasksWithoutSegmentsDoNotHoldBackEventTime() throws Exception {
+        StreamName stream = stream("a", 1);
+        StreamExecutionEnvironment env = environment("");
+        env.fromSource(source(stream).build(), times(), "source")
+                .setParallelism(3)
+                .process(new EventTime())
+                .setParallelism(1)
+                .map(new Kept(scope))
+                .sinkTo(new DiscardingSink<>());
+        start(env);
+        await(() -> {
+            write(stream, 1);
+            return Kept.of(scope).stream().anyMatch(time -> Long.parseLong(time) > 0);
+        });
+    }
+
+    @Test
+    void aSegmentWithoutEventsMayBeIdle() throws Exception {
+        StreamName busy = stream("busy", 1);
+        StreamName empty = stream("empty", 1);
+        StreamExecutionEnvironment env = environment("");
+        env.setParallelism(1);
+        env.fromSource(
+                        source(busy).streams(busy.toString(), empty.toString()).build(),
+                        times().withIdleness(Duration.ofMillis(200)),
+                        "source")
+                .process(new EventTime())
+                .map(new Kept(scope))
+                .sinkTo(new DiscardingSink<>());
+        start(env);
+        await(() -> {
+            write(busy, 1);
+            return Kept.of(scope).stream().anyMatch(time -> Long.parseLong(time) > 0);
+        });
+    }
+
+    /** Counts as late what is older than the event time that has been reached. */
+    private static final class Late extends ProcessFunction<String, String> {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public void processElement(String event, Context context, Collector<String> out) {
+            boolean isLate = context.timestamp() <= context.timerService().currentWatermark();
+            out.collect(isLate ? "late " + event : event);
+        }
+    }
+
+    @Test
+    void noEventIsLateAfterAScaling() throws Exception {
+        StreamName ahead = stream("ahead", 1);
+        write(ahead, "ahead/1000000");
+        StreamName stream = stream("a", 1);
+        for (int segments : List.of(3, 1, 2, 1)) {
+            write(stream, 5);
+            scale(stream, segments);
+        }
+        write(stream, 5);
+        StreamExecutionEnvironment env = environment("");
+        env.getConfig().setAutoWatermarkInterval(1);
+        env.setParallelism(1);
+        env.fromSource(
+                        source(stream)
+                                .streams(ahead.toString(), stream.toString())
+                                .build(),
+                        times(),
+                        "source")
+                .process(new Late())
+                .map(new Kept(scope))
+                .sinkTo(new DiscardingSink<>());
+        start(env);
+        await(() -> Kept.of(scope).size() == 1 + written * KEYS);
+        assertThat(Kept.of(scope)).noneMatch(event -> event.startsWith("late"));
+    }
+
+    @Test
+    void eventTimeWaitsForASubtaskThatHasNotHadAnEventYet() throws Exception {
+        StreamName ahead = stream("ahead", 1);
+        StreamName behind = stream("behind", 1);
+        StreamExecutionEnvironment env = environment("");
+        env.getConfig().setAutoWatermarkInterval(1);
+        env.setParallelism(1);
+        env.fromSource(
+                        source(ahead)
+                                .streams(ahead.toString(), behind.toString())
+                                .build(),
+                        times(),
+                        "source")
+                .setParallelism(2)
+                .process(new Late())
+                .map(new Kept(scope))
+                .sinkTo(new DiscardingSink<>());
+        start(env);
+        for (int time = 1000; time < 1005; time++) {
+            String event = "ahead/" + time;
+            write(ahead, event);
+            await(() -> Kept.of(scope).contains(event));
+        }
+        write(behind, "behind/1");
+        await(() -> Kept.of(scope).size() == 6);
+        assertThat(Kept.of(scope)).contains("behind/1");
+    }
+
+    @Test
+    void eventTimeFollowsWhatWritersNote() throws Exception {
+        StreamName stream = stream("a", 2);
+        StreamExecutionEnvironment env = environment("");
+        env.fromSource(source(stream).watermarksFromWriters(true).build(), WatermarkStrategy.noWatermarks(), "source")
+                .setParallelism(3)
+                .process(new EventTime())
+                .setParallelism(1)
+                .map(new Kept(scope))
+                .sinkTo(new DiscardingSink<>());
+        start(env);
+        EventWriter<String> writer = client.writer(stream, Serializers.utf8());
+        int[] time = {0};
+        await(() -> {
+            time[0]++;
+            writer.writeAll(Flowable.range(0, KEYS).map(i -> i + "/0"), event -> event)
+                    .andThen(writer.noteTime(Instant.ofEpochMilli(time[0])))
+                    .blockingAwait();
+            return Kept.of(scope).stream().anyMatch(reached -> Long.parseLong(reached) > 0);
+        });
+        assertThat(Kept.of(scope)).allMatch(reached -> Long.parseLong(reached) < time[0]);
+    }
+
+    @Test
+    void aFastSegmentWaitsForASlowOne() throws Exception {
+        StreamName fast = stream("fast", 1);
+        StreamName slow = stream("slow", 1);
+        HeadraceSource<String> source = HeadraceSource.<String>builder()
+                .controller(server.controller())
+                .streams(fast.toString(), slow.toString())
+                .deserializer(new SimpleStringSchema())
+                .build();
+        StreamExecutionEnvironment env = environment("");
+        env.fromSource(
+                        source,
+                        times().withWatermarkAlignment("group", Duration.ofMillis(10), Duration.ofMillis(20)),
+                        "source")
+                .setParallelism(1)
+                .map(new Kept(scope))
+                .sinkTo(new DiscardingSink<>());
+        start(env);
+        int[] time = {0};
+        int[] heldBack = {0};
+        // Before the alignment is in force, the younger event may come later by chance; but not ten times in a row.
+        await(() -> {
+            heldBack[0] = isHeldBack(fast, slow, time) ? heldBack[0] + 1 : 0;
+            return heldBack[0] == 10;
+        });
+        write(slow, "slow/1000000");
+        await(() -> Kept.of(scope).contains("fast/" + (100_000 + time[0])));
+    }
+
+    private boolean isHeldBack(StreamName fast, StreamName slow, int[] time) {
+        time[0]++;
+        write(fast, "fast/" + (100_000 + time[0]));
+        write(slow, "slow/" + time[0]);
+        await(() -> Kept.of(scope).contains("slow/" + time[0]));
+        return !Kept.of(scope).contains("fast/" + (100_000 + time[0]));
+    }
+
+    /** The number of an event is its time. */
+    private static WatermarkStrategy<String> times() {
+        return WatermarkStrategy.<String>forMonotonousTimestamps()
+                .withTimestampAssigner((event, none) -> Long.parseLong(event.substring(event.indexOf('/') + 1)));
+    }
+}

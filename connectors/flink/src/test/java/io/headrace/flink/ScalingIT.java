@@ -1,0 +1,175 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.flink;
+
+import static io.headrace.flink.Jobs.PATIENCE_SECONDS;
+import static io.headrace.flink.Jobs.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.client.StreamName;
+import io.headrace.connector.Logged;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.apache.flink.api.common.eventtime.WatermarkStrategy;
+import org.apache.flink.api.common.functions.MapFunction;
+import org.apache.flink.configuration.CheckpointingOptions;
+import org.apache.flink.configuration.Configuration;
+import org.apache.flink.configuration.RestartStrategyOptions;
+import org.apache.flink.core.execution.JobClient;
+import org.apache.flink.runtime.minicluster.MiniCluster;
+import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
+import org.apache.flink.test.junit5.InjectMiniCluster;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Jobs that read streams while these are scaled. */
+final class ScalingIT extends SourceJobs {
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3, 8})
+    void eventsComeOnceAndInOrderHoweverTheStreamIsScaled(int parallelism) throws Exception {
+        StreamName stream = stream("a", 2);
+        start(source(stream), parallelism, "");
+        for (int round = 0; round < 10; round++) {
+            write(stream, 10);
+            scale(stream, 1 + round * 3 % 5);
+        }
+        write(stream, 10);
+        awaitAll();
+    }
+
+    /** Fails at some of the records, once at each: so the job gets on, however seldom a checkpoint comes. */
+    private static final class FailOften implements MapFunction<String, String> {
+        private static final long serialVersionUID = 1L;
+        private static final Set<String> FAILED = ConcurrentHashMap.newKeySet();
+
+        @Override
+        public String map(String record) {
+            if (record.hashCode() % 61 == 0 && FAILED.add(record)) {
+                throw new IllegalStateException("as the test wants it");
+            }
+            return record;
+        }
+    }
+
+    /** Without anything that divides records, Flink restarts a subtask alone, which goes back to the last checkpoint. */
+    @Test
+    void aSubtaskThatFailsAloneDoesNotBreakTheOrder() throws Exception {
+        StreamName stream = stream("a", 3);
+        Configuration settings = settings("");
+        settings.set(RestartStrategyOptions.RESTART_STRATEGY_FIXED_DELAY_ATTEMPTS, Integer.MAX_VALUE);
+        StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment(settings);
+        env.setParallelism(3);
+        env.fromSource(source(stream).build(), WatermarkStrategy.noWatermarks(), "source")
+                .map(new FailOften())
+                .map(new Kept(scope))
+                .sinkTo(new DiscardingSink<>());
+        start(env);
+        for (int segments : List.of(2, 4, 1, 3, 2)) {
+            write(stream, 10);
+            scale(stream, segments);
+        }
+        write(stream, 10);
+        await(() -> Set.copyOf(Kept.of(scope)).size() == written * KEYS);
+        // What was repeated counts when it came last: from then on nobody goes back.
+        List<String> backwards = new ArrayList<>(Kept.of(scope));
+        Collections.reverse(backwards);
+        List<String> lasting = new ArrayList<>(new LinkedHashSet<>(backwards));
+        Collections.reverse(lasting);
+        assertThat(Kept.disorder(lasting)).isEmpty();
+    }
+
+    @Test
+    void savepointsAreRightInTheMiddleOfScalings() throws Exception {
+        StreamName stream = stream("a", 1);
+        String savepoint = "";
+        for (int parallelism : List.of(1, 3, 2, 4)) {
+            JobClient job = start(source(stream), parallelism, savepoint);
+            write(stream, 5);
+            scale(stream, 1 + parallelism);
+            int before = Kept.of(scope).size();
+            write(stream, 5);
+            await(() -> Kept.of(scope).size() > before);
+            savepoint = stop(job);
+            write(stream, 5);
+            scale(stream, parallelism);
+            write(stream, 5);
+        }
+        start(source(stream), 2, savepoint);
+        awaitAll();
+    }
+
+    @Test
+    void aMergedSegmentGetsItsCheckpointAtOnce() throws Exception {
+        StreamName stream = streamOfTwoSubtasks();
+        start(rarelyCheckpointed(source(stream).handOverWait(Duration.ofDays(1)), Duration.ZERO));
+        awaitAll();
+        scale(stream, 1);
+        write(stream, 5);
+        awaitAll();
+    }
+
+    @Test
+    void aMergedSegmentIsUnassignedUntilTheJobMayTakeACheckpoint(@InjectMiniCluster MiniCluster cluster)
+            throws Exception {
+        StreamName stream = streamOfTwoSubtasks();
+        JobClient job = start(rarelyCheckpointed(source(stream).handOverWait(Duration.ofDays(1)), Duration.ofDays(1)));
+        awaitAll();
+        // The pause begins with a checkpoint.
+        await(() -> cluster.triggerCheckpoint(job.getJobID())
+                .handle((path, failure) -> failure == null)
+                .join());
+        await(() -> metrics.sum(job, "unassignedSplits") == 0);
+        scale(stream, 1);
+        write(stream, 5);
+        await(() -> metrics.sum(job, "unassignedSplits") == 1);
+        await(() -> {
+            cluster.triggerCheckpoint(job.getJobID()).join();
+            return metrics.sum(job, "unassignedSplits") == 0;
+        });
+        awaitAll();
+    }
+
+    @Test
+    void aBoundedJobWaitsForItsCheckpointToo() throws Exception {
+        StreamName stream = streamOfTwoSubtasks();
+        scale(stream, 1);
+        write(stream, 5);
+        try (Logged logged = new Logged()) {
+            start(rarelyCheckpointed(source(stream).boundedBy(StoppingPosition.latest()), Duration.ZERO))
+                    .getJobExecutionResult()
+                    .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            assertThat(logged.text()).contains("Triggered a checkpoint for 1 merged segments");
+        }
+        awaitAll();
+    }
+
+    /** With events in two segments. */
+    private StreamName streamOfTwoSubtasks() {
+        StreamName stream = stream("a", 2);
+        // Else the subtask that reads their predecessor would go on with both.
+        admin.truncate(admin.tail(stream).blockingGet()).blockingAwait();
+        write(stream, 5);
+        return stream;
+    }
+
+    private StreamExecutionEnvironment rarelyCheckpointed(HeadraceSourceBuilder<String> source, Duration minPause) {
+        Configuration settings = settings("");
+        // The first one comes at a random time within that.
+        settings.set(CheckpointingOptions.CHECKPOINTING_INTERVAL, Duration.ofDays(10_000));
+        settings.set(CheckpointingOptions.MIN_PAUSE_BETWEEN_CHECKPOINTS, minPause);
+        StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment(settings);
+        env.setParallelism(2);
+        env.fromSource(source.build(), WatermarkStrategy.noWatermarks(), "source")
+                .map(new Kept(scope))
+                .sinkTo(new DiscardingSink<>());
+        return env;
+    }
+}

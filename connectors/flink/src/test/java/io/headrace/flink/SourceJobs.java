@@ -1,0 +1,211 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.flink;
+
+import static io.headrace.flink.Jobs.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.client.Administration;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.KeyRange;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamName;
+import io.headrace.client.StreamSegment;
+import io.headrace.connector.HeadraceServer;
+import io.reactivex.rxjava3.core.Flowable;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.flink.api.common.eventtime.WatermarkStrategy;
+import org.apache.flink.api.common.serialization.SimpleStringSchema;
+import org.apache.flink.configuration.CheckpointingOptions;
+import org.apache.flink.configuration.Configuration;
+import org.apache.flink.configuration.RestartStrategyOptions;
+import org.apache.flink.configuration.StateRecoveryOptions;
+import org.apache.flink.core.execution.JobClient;
+import org.apache.flink.runtime.testutils.MiniClusterResourceConfiguration;
+import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
+import org.apache.flink.test.junit5.MiniClusterExtension;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What tests of the source share: a server, a Flink in this JVM, a scope for each test, and jobs that end with it. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class SourceJobs {
+
+    static final int KEYS = 20;
+    /** For one cluster only. */
+    final JobMetrics metrics = new JobMetrics();
+
+    private static final AtomicInteger SCOPES = new AtomicInteger();
+
+    @RegisterExtension
+    final MiniClusterExtension flink = new MiniClusterExtension(new MiniClusterResourceConfiguration.Builder()
+            .setConfiguration(metrics.settings())
+            .setNumberTaskManagers(1)
+            .setNumberSlotsPerTaskManager(8)
+            .build());
+
+    @TempDir
+    static Path folder;
+
+    static HeadraceServer server;
+    static HeadraceClient client;
+    static Administration admin;
+
+    String scope = "";
+
+    /** How many events were written of each key. */
+    int written;
+
+    private final List<JobClient> jobs = new ArrayList<>();
+
+    @BeforeAll
+    static void start() {
+        server = HeadraceServer.start(folder, "--watermark-period", "1s");
+        client = HeadraceClient.connect(URI.create(server.controller()));
+        admin = client.administration();
+    }
+
+    @AfterAll
+    static void end() {
+        client.close();
+        server.close();
+    }
+
+    @BeforeEach
+    void createScope(TestInfo test) {
+        written = 0;
+        scope = test.getTestMethod().orElseThrow().getName() + SCOPES.incrementAndGet();
+        admin.createScope(scope).ignoreElement().blockingAwait();
+    }
+
+    @AfterEach
+    void cancelJobs() {
+        jobs.forEach(Jobs::cancel);
+        jobs.clear();
+    }
+
+    JobClient start(StreamExecutionEnvironment env) throws Exception {
+        JobClient job = env.executeAsync();
+        jobs.add(job);
+        return job;
+    }
+
+    HeadraceSourceBuilder<String> source(StreamName stream) {
+        return HeadraceSource.<String>builder()
+                .controller(server.controller())
+                .streams(stream.toString())
+                .deserializer(new SimpleStringSchema());
+    }
+
+    static Configuration settings(String savepoint) {
+        Configuration settings = new Configuration();
+        settings.set(CheckpointingOptions.CHECKPOINTING_INTERVAL, Duration.ofMillis(200));
+        settings.set(RestartStrategyOptions.RESTART_STRATEGY, "fixed-delay");
+        settings.set(RestartStrategyOptions.RESTART_STRATEGY_FIXED_DELAY_ATTEMPTS, 1);
+        settings.set(RestartStrategyOptions.RESTART_STRATEGY_FIXED_DELAY_DELAY, Duration.ofMillis(10));
+        if (!savepoint.isEmpty()) {
+            settings.set(StateRecoveryOptions.SAVEPOINT_PATH, savepoint);
+        }
+        return settings;
+    }
+
+    static StreamExecutionEnvironment environment(String savepoint) {
+        return StreamExecutionEnvironment.getExecutionEnvironment(settings(savepoint));
+    }
+
+    /** Starts a job that keeps the events under the name of the test, divided by key. */
+    JobClient start(HeadraceSourceBuilder<String> source, int parallelism, String savepoint) throws Exception {
+        StreamExecutionEnvironment env = environment(savepoint);
+        env.fromSource(source.build(), WatermarkStrategy.noWatermarks(), "source")
+                .uid("source")
+                .setParallelism(parallelism)
+                .keyBy(event -> event.substring(0, event.indexOf('/')))
+                .map(new Kept(scope))
+                .uid("kept")
+                .setParallelism(2)
+                .sinkTo(new DiscardingSink<>())
+                .setParallelism(2);
+        return start(env);
+    }
+
+    static String stop(JobClient job) throws Exception {
+        return Jobs.stop(job, folder.resolve("savepoints"));
+    }
+
+    /** Subtasks without events may not have started yet. */
+    static String stopWhenRunning(JobClient job) throws Exception {
+        Jobs.savepoint(job, folder.resolve("savepoints"));
+        return stop(job);
+    }
+
+    void awaitAll() {
+        await(() -> Kept.of(scope).size() >= written * KEYS);
+        assertThat(Kept.disorder(Kept.of(scope))).isEmpty();
+        assertThat(Kept.of(scope)).hasSize(written * KEYS);
+    }
+
+    StreamName stream(String name, int segments) {
+        StreamName stream = new StreamName(scope, name);
+        admin.createStream(stream, StreamConfiguration.fixed(1)).ignoreElement().blockingAwait();
+        if (segments > 1) {
+            scale(stream, segments);
+        }
+        return stream;
+    }
+
+    /** How many bytes were written to the present segments. */
+    static long length(StreamName stream) {
+        return admin.tail(stream).blockingGet().offsets().values().stream()
+                .mapToLong(offset -> offset)
+                .sum();
+    }
+
+    /** Writes so many more events of each key. */
+    void write(StreamName stream, int events) {
+        client.writer(stream, Serializers.utf8())
+                .writeAll(
+                        Flowable.range(written * KEYS, events * KEYS).map(i -> i % KEYS + "/" + i / KEYS),
+                        event -> event.substring(0, event.indexOf('/')))
+                .blockingAwait();
+        written += events;
+    }
+
+    static void write(StreamName stream, String event) {
+        client.writer(stream, Serializers.utf8())
+                .write("k", event)
+                .ignoreElement()
+                .blockingAwait();
+    }
+
+    static void write(StreamName stream, String event, int times) {
+        client.writer(stream, Serializers.utf8())
+                .writeAll(Flowable.just(event).repeat(times), same -> "k")
+                .blockingAwait();
+    }
+
+    /** Replaces all segments by so many others. */
+    static void scale(StreamName stream, int segments) {
+        Set<Long> current = admin.currentSegments(stream).blockingGet().stream()
+                .map(StreamSegment::id)
+                .collect(Collectors.toSet());
+        List<KeyRange> ranges = IntStream.range(0, segments)
+                .mapToObj(i -> new KeyRange((double) i / segments, (i + 1.0) / segments))
+                .toList();
+        admin.scale(stream, current, ranges).blockingAwait();
+    }
+}
