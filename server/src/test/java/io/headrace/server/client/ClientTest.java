@@ -71,8 +71,18 @@ abstract class ClientTest {
         return new JsonObject(get("/health")).getJsonObject("store");
     }
 
+    /** How many reads the store has answered. */
+    static double reads() {
+        String line = get("/metrics")
+                .lines()
+                .filter(one -> one.startsWith("headrace_store_reads_total"))
+                .findFirst()
+                .orElseThrow();
+        return Double.parseDouble(line.substring(line.lastIndexOf(' ')));
+    }
+
     /** A page of the server's HTTP port. */
-    static String get(String path) {
+    private static String get(String path) {
         try {
             return HttpClient.newHttpClient()
                     .send(

@@ -78,13 +78,25 @@ final class FlowControlTest extends ClientTest {
         subscriber.cancel();
     }
 
-    private static double reads() {
-        String line = get("/metrics")
-                .lines()
-                .filter(one -> one.startsWith("headrace_store_reads_total"))
-                .findFirst()
-                .orElseThrow();
-        return Double.parseDouble(line.substring(line.lastIndexOf(' ')));
+    @Test
+    void largeEventsOfManySegmentsShareOneBound() {
+        int segments = 50;
+        int eventBytes = 100_000;
+        int bytesAhead = 256 << 10;
+        StreamName stream = stream("a", segments);
+        client.writer(stream, Serializers.bytes())
+                .writeAll(Flowable.range(0, 4 * segments).map(i -> new byte[eventBytes]))
+                .blockingAwait();
+        long before = store().getLong("bytesSent");
+        TestSubscriber<Event<byte[]>> slow = client.reader(stream, Serializers.bytes())
+                .with(ReaderOptions.defaults().withMaxBytesAhead(bytesAhead))
+                .events()
+                .test(3);
+        Received.await(slow, 3);
+        assertThat(store().getLong("bytesSent") - before).isLessThan(3L * eventBytes + 3L * bytesAhead);
+        slow.request(Long.MAX_VALUE);
+        Received.await(slow, 4 * segments);
+        slow.cancel();
     }
 
     @Test

@@ -109,6 +109,27 @@ final class SegmentReaderTest extends ClientTest {
         reading.cancel();
     }
 
+    /** As a job under back-pressure: each turn of the reader ends without demand. */
+    @Test
+    void aSegmentIsFetchedWhileAnotherOneMeetsAllDemand() {
+        StreamName busy = stream("a", 1);
+        StreamName other = stream("b", 1);
+        client.writer(busy, Serializers.bytes())
+                .writeAll(Flowable.range(0, 8000).map(i -> new byte[1000]))
+                .blockingAwait();
+        write(other, 0, 1);
+        double before = reads();
+        reader.add(whole(busy, 0));
+        TestSubscriber<SegmentEvent<String>> reading = reader.events().test(1);
+        await(() -> !reading.values().isEmpty());
+        await(() -> reads() - before >= 2);
+        reader.add(whole(other, 0));
+        reading.request(1);
+        // The first segment has not run low, so this read is of the other one.
+        await(() -> reads() - before >= 3);
+        reading.cancel();
+    }
+
     @Test
     void itemsAreBoundedAndComeOnlyOnDemand() {
         StreamName stream = stream("a", 1);

@@ -77,7 +77,17 @@ public final class Lane<T> implements SegmentFetcher.Sink {
     void end() {
         ended = true;
         fetcher.end();
+        drop();
+    }
+
+    private void drop() {
         frames.clear();
+        lanes.passed(this);
+    }
+
+    /** What the event that was begun still lacks. */
+    int missingBytes() {
+        return (int) Math.max(0, (long) EventFrames.HEADER_BYTES + frames.begunBytes() - frames.heldBytes());
     }
 
     /**
@@ -124,6 +134,7 @@ public final class Lane<T> implements SegmentFetcher.Sink {
         ByteBuf payload = ended ? null : frames.next();
         if (payload != null) {
             Event<T> event = event(payload);
+            lanes.passed(this);
             if (mayRead() && frames.heldBytes() < lanes.lowWatermarkBytes()) {
                 lanes.needsFetch(this);
             }
@@ -149,7 +160,7 @@ public final class Lane<T> implements SegmentFetcher.Sink {
     private void skip(Consumer<Event<T>> emitter) {
         EventPointer pointer = new EventPointer(segment(), offset, EventFrames.HEADER_BYTES + frames.begunBytes());
         offset += pointer.length();
-        frames.clear();
+        drop();
         fetcher.seek(offset);
         lanes.needsFetch(this);
         emitter.accept(lanes.event(null, pointer, offset));
@@ -172,7 +183,7 @@ public final class Lane<T> implements SegmentFetcher.Sink {
         if (missing != null) {
             onEmptyAndTruncated(missing);
         } else if (!fetcherEnded) {
-            lanes.needsFetch(this);
+            lanes.needsRest(this, frames.begunBytes());
         } else if (frames.heldBytes() > 0) {
             lanes.fail(new ProtocolException(segment() + " ends in the middle of an event"));
         } else {
@@ -188,7 +199,7 @@ public final class Lane<T> implements SegmentFetcher.Sink {
             return;
         }
         truncated = null;
-        frames.clear();
+        drop();
         if (missing.startOffset() < 0) {
             finish();
             return;

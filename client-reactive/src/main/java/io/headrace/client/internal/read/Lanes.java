@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The segments that one subscription reads. Those that have an event take turns. A lane fetches more only in a turn with
- * demand, and only if the answer fits into its part of the read-ahead, or it holds no complete event. So read-ahead is
- * bounded, and without demand nothing is fetched. On the loop.
+ * demand, and only if the answer fits into its part of the read-ahead, or it holds no complete event; see {@link
+ * LargeEvents}. So read-ahead is bounded, and without demand nothing is fetched. On the loop.
  */
 public final class Lanes<T> {
     private static final int MIN_SHARE_BYTES = 1024;
@@ -49,6 +49,8 @@ public final class Lanes<T> {
     /** Whether this turn has met demand. A subscriber that asks for a few items at a time has none left when a turn ends. */
     private boolean hasEmitted;
 
+    private final LargeEvents<Lane<T>> largeEvents;
+
     /**
      * @param log position of the reader; updated by the lanes while they are read, by their owner before and after
      * @param subscription to the subscriber, in whose turns events are emitted
@@ -68,6 +70,7 @@ public final class Lanes<T> {
         this.log = log;
         this.subscription = subscription;
         this.whenDeleted = whenDeleted;
+        this.largeEvents = new LargeEvents<>(options.maxBytesAhead(), this::needsFetch);
     }
 
     /**
@@ -109,6 +112,7 @@ public final class Lanes<T> {
         if (lane != null) {
             lane.pause();
             ready.remove(lane);
+            largeEvents.release(lane);
             toFetch.remove(lane);
         }
     }
@@ -163,10 +167,14 @@ public final class Lanes<T> {
         while ((hasEmitted || subscription.hasDemand()) && !toFetch.isEmpty()) {
             List<Lane<T>> asking = List.copyOf(toFetch);
             toFetch.clear();
-            int share = shareBytes();
-            asking.forEach(lane -> lane.read(share));
+            asking.forEach(lane -> lane.read(readBytes(lane)));
         }
         hasEmitted = false;
+    }
+
+    private int readBytes(Lane<T> lane) {
+        int rest = largeEvents.isReserved(lane) ? Math.min(lane.missingBytes(), MAX_SHARE_BYTES) : 0;
+        return Math.max(shareBytes(), rest);
     }
 
     /** Stops emitting; the lanes keep their places. */
@@ -219,6 +227,20 @@ public final class Lanes<T> {
             ready.add(lane);
             subscription.scheduleTurn();
         }
+    }
+
+    /** A lane holds no complete event; {@code bytes} is the size of the one that it has begun, or 0. */
+    void needsRest(Lane<T> lane, int bytes) {
+        if (bytes > aheadBytes() && !lane.isPaused()) {
+            largeEvents.reserve(lane, bytes);
+        } else {
+            needsFetch(lane);
+        }
+    }
+
+    /** A lane has emitted or dropped the event that it had begun. */
+    void passed(Lane<T> lane) {
+        largeEvents.release(lane);
     }
 
     void needsFetch(Lane<T> lane) {
