@@ -7,12 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.EventWriter;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.connector.Logged;
 import io.reactivex.rxjava3.core.Flowable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.serialization.SimpleStringSchema;
+import org.apache.flink.core.execution.JobClient;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.ProcessFunction;
 import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
@@ -156,6 +158,45 @@ final class EventTimeIT extends SourceJobs {
             return Kept.of(scope).stream().anyMatch(reached -> Long.parseLong(reached) > 0);
         });
         assertThat(Kept.of(scope)).allMatch(reached -> Long.parseLong(reached) < time[0]);
+    }
+
+    @Test
+    void eventTimeGoesOnWithAStreamThatWasMadeAnew() throws Exception {
+        StreamName stream = stream("a", 1);
+        StreamExecutionEnvironment env = environment("");
+        env.setParallelism(1);
+        HeadraceSource<String> source = source(stream)
+                .streams()
+                .streamPattern(stream.toString())
+                .discoveryInterval(Duration.ofMillis(100))
+                .watermarksFromWriters(true)
+                .build();
+        env.fromSource(source, WatermarkStrategy.noWatermarks(), "source")
+                .process(new EventTime())
+                .map(new Kept(scope))
+                .sinkTo(new DiscardingSink<>());
+        JobClient job = start(env);
+        noteTimesUntilReached(stream, 1000);
+        try (Logged logged = new Logged()) {
+            admin.sealStream(stream).blockingAwait();
+            await(() -> logged.text().contains(stream + " is sealed"));
+        }
+        // By then the subtask knows it, too.
+        Jobs.savepoint(job, folder.resolve("savepoints"));
+        admin.deleteStream(stream).ignoreElement().blockingAwait();
+        noteTimesUntilReached(stream("a", 1), 1_000_000);
+    }
+
+    private void noteTimesUntilReached(StreamName stream, long fromMillis) {
+        EventWriter<String> writer = client.writer(stream, Serializers.utf8());
+        long[] time = {fromMillis};
+        await(() -> {
+            writer.write("k/0")
+                    .ignoreElement()
+                    .andThen(writer.noteTime(Instant.ofEpochMilli(++time[0])))
+                    .blockingAwait();
+            return Kept.of(scope).stream().anyMatch(reached -> Long.parseLong(reached) >= fromMillis);
+        });
     }
 
     @Test

@@ -14,9 +14,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.functions.MapFunction;
+import org.apache.flink.api.common.serialization.SimpleStringSchema;
 import org.apache.flink.configuration.CheckpointingOptions;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.configuration.RestartStrategyOptions;
@@ -137,13 +139,28 @@ final class ScalingIT extends SourceJobs {
         awaitAll();
     }
 
+    /** Holds its subtask until another one has an event, too. Else the first one could read all segments before the second has started. */
+    private static final class WithAnother extends SimpleStringSchema {
+        private static final long serialVersionUID = 1L;
+        private static final CountDownLatch BOTH = new CountDownLatch(2);
+
+        @Override
+        public String deserialize(byte[] event) {
+            BOTH.countDown();
+            await(() -> BOTH.getCount() == 0);
+            return super.deserialize(event);
+        }
+    }
+
     @Test
     void aBoundedJobWaitsForItsCheckpointToo() throws Exception {
         StreamName stream = streamOfTwoSubtasks();
         scale(stream, 1);
         write(stream, 5);
         try (Logged logged = new Logged()) {
-            start(rarelyCheckpointed(source(stream).boundedBy(StoppingPosition.latest()), Duration.ZERO))
+            start(rarelyCheckpointed(
+                            source(stream).deserializer(new WithAnother()).boundedBy(StoppingPosition.latest()),
+                            Duration.ZERO))
                     .getJobExecutionResult()
                     .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
             assertThat(logged.text()).contains("Triggered a checkpoint for 1 merged segments");

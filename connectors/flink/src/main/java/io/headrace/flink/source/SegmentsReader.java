@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.flink.api.common.eventtime.Watermark;
 import org.apache.flink.api.connector.source.ReaderOutput;
 import org.apache.flink.api.connector.source.SourceEvent;
@@ -156,6 +157,10 @@ public final class SegmentsReader<T>
             finished.keySet().removeAll(acknowledged.segments());
         } else if (event instanceof SegmentsFollowed followed) {
             followed.segments().forEach(this::release);
+            if (times != null) {
+                times.retain(Stream.concat(open.keySet().stream(), holding.keySet().stream())
+                        .toList());
+            }
             splitFetcherManager.getQueue().notifyAvailable(); // it may be idle now
         } else if (event instanceof SegmentsShared) {
             mayBeIdle = true;

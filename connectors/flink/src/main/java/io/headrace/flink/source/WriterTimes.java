@@ -12,8 +12,11 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscriber;
 import org.reactivestreams.Subscription;
@@ -59,6 +62,13 @@ final class WriterTimes implements AutoCloseable {
         @Override
         public void onComplete() {
             // The stream was sealed: there is no more to wait for than its last event.
+        }
+
+        void cancel() {
+            Subscription begun = subscription;
+            if (begun != null) {
+                begun.cancel();
+            }
         }
 
         void advance(Collection<SegmentSplit> places) throws IOException {
@@ -120,6 +130,16 @@ final class WriterTimes implements AutoCloseable {
         return least;
     }
 
+    /** Forgets the streams that are not read here any more: the next one of such a name may be another stream. */
+    void retain(Collection<String> segments) {
+        Set<String> read = segments.stream().map(SegmentNames::stream).collect(Collectors.toSet());
+        for (String stream : List.copyOf(streams.keySet())) {
+            if (!read.contains(stream)) {
+                Objects.requireNonNull(streams.remove(stream)).cancel();
+            }
+        }
+    }
+
     private Marks follow(String stream) {
         Marks marks = new Marks(whenArrived);
         client.reader(StreamName.of(stream), Serializers.bytes()).watermarks().subscribe(marks);
@@ -128,11 +148,6 @@ final class WriterTimes implements AutoCloseable {
 
     @Override
     public void close() {
-        for (Marks marks : streams.values()) {
-            Subscription begun = marks.subscription;
-            if (begun != null) {
-                begun.cancel();
-            }
-        }
+        streams.values().forEach(Marks::cancel);
     }
 }
