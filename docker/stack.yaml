@@ -8,7 +8,8 @@
 #
 # security/ then has the certificate of the cluster, and admin-password and authority.pem for clients: tls://HOST1:9090 and so on.
 # Upgrade with: docker service update --image headrace:0.1.1 headrace_zookeeper-1, then -2 and -3, headrace_bookie, headrace_node,
-# each when the one before has ended. Other hosts of the swarm get a bookie and a node as well.
+# each when the one before has ended. Pravega's client takes one name: unless that is a load balancer's, which the certificate must have,
+# it may wait for half a minute while that node is replaced. Other hosts of the swarm get a bookie and a node as well.
 #
 # docker/test runs this on three test hosts, and switches one off. Untested are S3 in a swarm, other drivers of volumes,
 # and processors other than x86-64.
@@ -27,6 +28,9 @@ x-settings: &settings
   HEADRACE_ZOOKEEPER: ${HOST1}:2181,${HOST2}:2181,${HOST3}:2181
   # Native libraries cannot be loaded from a swarm's tmpfs.
   HEADRACE_JAVA_OPTS: -Djava.io.tmpdir=/var/lib/headrace ${HEADRACE_JAVA_OPTS:-}
+
+# "docker service update" returns when nothing has changed for as long as it monitors, so that must be longer than the delay.
+x-one-by-one: &one-by-one {parallelism: 1, order: stop-first, delay: 5s, monitor: 10s}
 
 x-zookeeper: &zookeeper
   <<: *headrace
@@ -56,7 +60,7 @@ services:
       HEADRACE_ADVERTISED_HOST: "{{.Node.Hostname}}"
     volumes: ["data:/var/lib/headrace"]
     healthcheck: {test: "bash -c '</dev/tcp/127.0.0.1/3181'", interval: 5s, start_period: 5m}
-    deploy: {mode: global, update_config: {parallelism: 1, delay: 10s, order: stop-first}}
+    deploy: {mode: global, update_config: *one-by-one}
 
   node:
     <<: *headrace
@@ -72,7 +76,7 @@ services:
       - data:/var/lib/headrace
       # For TIER2=file:///shared/headrace: a folder that all hosts share, such as one of NFS.
       - ${SHARED:-data}:/shared
-    deploy: {mode: global, update_config: {parallelism: 1, delay: 10s, order: stop-first}}
+    deploy: {mode: global, update_config: *one-by-one}
 
 networks:
   host: {external: true, name: host}

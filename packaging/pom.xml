@@ -132,6 +132,8 @@
             <configuration>
               <skipPOMs>false</skipPOMs>
               <attach>false</attach>
+              <!-- Jars are compressed already. -->
+              <compression>none</compression>
               <controlDir>${project.basedir}/debian/control</controlDir>
               <deb>${release}/headrace_${project.version}_all.deb</deb>
               <dataSet>

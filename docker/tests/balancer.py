@@ -1,4 +1,4 @@
-"""A load balancer on loopback, which hands each connection to the first node that is ready: balancer.py PORT PORT:HTTP_PORT..."""
+"""A load balancer that hands each connection to the first node that is ready: balancer.py HOST:PORT HOST:PORT:HTTP_PORT..."""
 import contextlib
 import http.client
 import socket
@@ -23,12 +23,12 @@ def copy(source, target):
 
 class Connection(socketserver.BaseRequestHandler):
     def handle(self):
-        for port, http_port in nodes:
+        for host, port, http_port in nodes:
             try:
-                urllib.request.urlopen(f"https://localhost:{http_port}/health/ready", context=trust, timeout=10).close()
-                node = socket.create_connection(("127.0.0.1", port))
+                urllib.request.urlopen(f"https://{host}:{http_port}/health/ready", context=trust, timeout=10).close()
+                node = socket.create_connection((host, port))
             except (OSError, http.client.HTTPException) as error:
-                print(f"not {port}: {error}", flush=True)
+                print(f"not {host}:{port}: {error}", flush=True)
                 continue
             with node:
                 back = threading.Thread(target=copy, args=(node, self.request))
@@ -39,4 +39,5 @@ class Connection(socketserver.BaseRequestHandler):
 
 
 socketserver.ThreadingTCPServer.allow_reuse_address = True
-socketserver.ThreadingTCPServer(("127.0.0.1", int(sys.argv[1])), Connection).serve_forever()
+own_host, own_port = sys.argv[1].split(":")
+socketserver.ThreadingTCPServer((own_host, int(own_port)), Connection).serve_forever()

@@ -53,6 +53,13 @@ client() {
 # starts of a test get back. So it is switched off, except in the tests that look at what it makes: they set this to nothing.
 unprepared=systemd.mask=headrace-prepare.service
 
+# Puts this version where the package has it, and sets $headrace to that folder. If the test of the package has ended, with what that has
+# prepared: an archive of classes suits only the JVM, the folder and the jars that it was made with.
+installed() {
+  headrace=/usr/lib/headrace
+  if [ -d /images/prepared ]; then cp -a /images/prepared $headrace; else cp -a /images/headrace $headrace; fi
+}
+
 # Starts this system once more, with systemd, in the same network: booted [OPTION OF PODMAN]... Changes in there are its own.
 booted() {
   mkdir -p /run/booted
@@ -75,6 +82,8 @@ stops_in_order() {
 # Somebody at the prompt of this machine, with systemd: does what comes to /out/HOST.in, and shows it in /out/HOST.out.
 person() {
   cp /source/packaging/target/release/headrace_*.deb /root/headrace.deb
+  # Not the jars: these must come from the package.
+  [ ! -d /images/prepared ] || { mkdir /usr/lib/headrace && tar -c -C /images/prepared --exclude '*.jar' lib | tar -x -C /usr/lib/headrace; }
   touch "/out/$(hostname).in"
   booted -v /shared:/srv/shared
   await machine systemctl is-active dbus
@@ -115,8 +124,7 @@ image() {
   fi
   docker import /cache/jre.tar eclipse-temurin:17-jre-noble
   mkdir -p /root/build/headrace/server/target
-  cp -a /source/server/target/headrace /root/build/headrace/server/target/
-  rm -f /root/build/headrace/server/target/headrace/lib/*.jsa
+  cp -a /images/headrace /root/build/headrace/server/target/
   # The Dockerfile has only these two of RocksDB's libraries put into the distribution.
   python3 - /root/build/headrace/server/target/headrace/lib/rocksdbjni-*.jar <<'END'
 import os, sys, zipfile
