@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-final class LargeEventsTest {
+final class EventBudgetTest {
     private final List<String> fetching = new ArrayList<>();
-    private final LargeEvents<String> events = new LargeEvents<>(100, fetching::add);
+    private final EventBudget<String> events = new EventBudget<>(100, fetching::add);
 
     @Test
     void smallerEventsDoNotOvertakeOneThatNeedsMoreThanTheBudget() {

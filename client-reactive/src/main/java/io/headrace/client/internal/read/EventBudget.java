@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  *
  * @param <L> a lane
  */
-final class LargeEvents<L> {
+final class EventBudget<L> {
     private final int budgetBytes;
     private final Consumer<L> whenReserved;
     private final Map<L, Integer> waiting = new LinkedHashMap<>();
@@ -20,7 +20,7 @@ final class LargeEvents<L> {
     private long reservedBytes;
 
     /** @param whenReserved is told that a lane may fetch more of its event; it must not call back */
-    LargeEvents(int budgetBytes, Consumer<L> whenReserved) {
+    EventBudget(int budgetBytes, Consumer<L> whenReserved) {
         this.budgetBytes = budgetBytes;
         this.whenReserved = whenReserved;
     }
