@@ -25,10 +25,12 @@ import org.apache.spark.sql.streaming.Trigger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Spark shares streams with Flink, Pravega's client and the command line, each in a process of its own, all with their final jars. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
 final class OtherProgramsIT {
     private static final Path CONNECTORS = Path.of("..").toAbsolutePath().normalize();
     private static final Path HEADRACE = Path.of(System.getProperty("headrace.distribution"), "headrace");

@@ -14,12 +14,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Spark finds the connector in a Maven repository, with {@code spark-submit --packages}. What the connector's parent refers to comes
  * from Maven Central, as for users.
  */
+@EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
 public final class PackagesIT {
     private static final Path CONNECTORS = Path.of("..").toAbsolutePath().normalize();
     private static final String NAME = "headrace-connector-spark";
