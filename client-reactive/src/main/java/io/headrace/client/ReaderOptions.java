@@ -4,8 +4,8 @@ package io.headrace.client;
 /**
  * Settings of an {@link EventReader}.
  *
- * @param maxBytesAhead bound on read-ahead over all segments, in bytes. Events that are larger than their segment's part
- *     of it take turns, within as many bytes once more; one that is larger than that is fetched alone.
+ * @param maxBytesAhead bound on read-ahead over all segments, in bytes. Each segment has an equal share. Events that
+ *     are larger than a share wait for room in a second budget of the same size; one that exceeds even that is fetched alone.
  * @param maxEventBytes size of the largest event to read; a larger one fails the reader with {@link ProtocolException}
  * @param skipTruncated whether to skip data that was deleted before it was read; otherwise the reader fails with {@link
  *     TruncatedException}

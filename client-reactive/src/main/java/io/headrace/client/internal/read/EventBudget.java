@@ -7,28 +7,28 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The budget for events that are larger than a lane's part of the read-ahead. Without it each of thousands of lanes would hold most of
+ * The budget for events that are larger than a lane's share of the read-ahead. Without it each of thousands of lanes would hold most of
  * such an event. Lanes reserve in the order in which they ask; one alone may have more than the budget. On the loop.
  *
  * @param <L> a lane
  */
 final class EventBudget<L> {
     private final int budgetBytes;
-    private final Consumer<L> whenReserved;
+    private final Consumer<L> whenGranted;
     private final Map<L, Integer> waiting = new LinkedHashMap<>();
     private final Map<L, Integer> reserved = new HashMap<>();
     private long reservedBytes;
 
-    /** @param whenReserved is told that a lane may fetch more of its event; it must not call back */
-    EventBudget(int budgetBytes, Consumer<L> whenReserved) {
+    /** @param whenGranted is told that a lane may fetch more of its event; it must not call back */
+    EventBudget(int budgetBytes, Consumer<L> whenGranted) {
         this.budgetBytes = budgetBytes;
-        this.whenReserved = whenReserved;
+        this.whenGranted = whenGranted;
     }
 
     /** A lane needs more of an event that has so many bytes. */
     void reserve(L lane, int bytes) {
         if (reserved.containsKey(lane)) {
-            whenReserved.accept(lane);
+            whenGranted.accept(lane);
         } else {
             waiting.put(lane, bytes);
             serve();
@@ -62,7 +62,7 @@ final class EventBudget<L> {
             lanes.remove();
             reserved.put(lane, bytes);
             reservedBytes += bytes;
-            whenReserved.accept(lane);
+            whenGranted.accept(lane);
         }
     }
 }

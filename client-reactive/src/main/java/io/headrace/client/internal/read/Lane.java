@@ -82,7 +82,7 @@ public final class Lane<T> implements SegmentFetcher.Sink {
 
     private void drop() {
         frames.clear();
-        lanes.passed(this);
+        lanes.release(this);
     }
 
     /** What the event that was begun still lacks. */
@@ -134,8 +134,8 @@ public final class Lane<T> implements SegmentFetcher.Sink {
         ByteBuf payload = ended ? null : frames.next();
         if (payload != null) {
             Event<T> event = event(payload);
-            lanes.passed(this);
-            if (mayRead() && frames.heldBytes() < lanes.lowWatermarkBytes()) {
+            lanes.release(this);
+            if (mayRead() && frames.heldBytes() < lanes.lowWaterMarkBytes()) {
                 lanes.needsFetch(this);
             }
             emitter.accept(event);

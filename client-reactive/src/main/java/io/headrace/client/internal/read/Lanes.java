@@ -25,12 +25,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The segments that one subscription reads. Those that have an event take turns. A lane fetches more only in a turn with
- * demand, and only if the answer fits into its part of the read-ahead, or it holds no complete event; see {@link
+ * demand, and only if the answer fits into its share of the read-ahead, or it holds no complete event; see {@link
  * EventBudget}. So read-ahead is bounded, and without demand nothing is fetched. On the loop.
  */
 public final class Lanes<T> {
-    private static final int MIN_SHARE_BYTES = 1024;
-    private static final int MAX_SHARE_BYTES = 1 << 20;
+    private static final int MIN_READ_BYTES = 1024;
+    private static final int MAX_READ_BYTES = 1 << 20;
 
     private final Resources resources;
     private final Serializer<T> serializer;
@@ -46,8 +46,8 @@ public final class Lanes<T> {
     /** Lanes that want to fetch more. */
     private final Set<Lane<T>> toFetch = new LinkedHashSet<>();
 
-    /** Whether this turn has met demand. A subscriber that asks for a few items at a time has none left when a turn ends. */
-    private boolean hasEmitted;
+    /** Whether this turn began with demand. A subscriber that asks for a few items at a time has none left when a turn ends. */
+    private boolean hadDemand;
 
     private final EventBudget<Lane<T>> largeEvents;
 
@@ -141,7 +141,7 @@ public final class Lanes<T> {
 
     /** Emits the next event of the lane whose turn it is, if it has one. */
     public void emitNext(Consumer<Event<T>> event) {
-        hasEmitted = true;
+        hadDemand = true;
         Lane<T> lane = ready.remove();
         if (lane.emitNext(event)) {
             ready.add(lane);
@@ -150,7 +150,7 @@ public final class Lanes<T> {
 
     /** Emits events of the lane whose turn it is, until there is none, or there were about so many bytes. */
     public void emitSome(int bytes, Consumer<Event<T>> event) {
-        hasEmitted = true;
+        hadDemand = true;
         Lane<T> lane = ready.remove();
         long begun = lane.offset();
         boolean hasMore = lane.emitNext(event);
@@ -164,17 +164,17 @@ public final class Lanes<T> {
 
     /** Ends a turn: lets lanes fetch more, if there was demand in it. */
     public void fetchMore() {
-        while ((hasEmitted || subscription.hasDemand()) && !toFetch.isEmpty()) {
+        while ((hadDemand || subscription.hasDemand()) && !toFetch.isEmpty()) {
             List<Lane<T>> asking = List.copyOf(toFetch);
             toFetch.clear();
-            asking.forEach(lane -> lane.read(readBytes(lane)));
+            asking.forEach(lane -> lane.read(nextReadBytes(lane)));
         }
-        hasEmitted = false;
+        hadDemand = false;
     }
 
-    private int readBytes(Lane<T> lane) {
-        int rest = largeEvents.isReserved(lane) ? Math.min(lane.missingBytes(), MAX_SHARE_BYTES) : 0;
-        return Math.max(shareBytes(), rest);
+    private int nextReadBytes(Lane<T> lane) {
+        int rest = largeEvents.isReserved(lane) ? Math.min(lane.missingBytes(), MAX_READ_BYTES) : 0;
+        return Math.max(readBytes(), rest);
     }
 
     /** Stops emitting; the lanes keep their places. */
@@ -193,18 +193,18 @@ public final class Lanes<T> {
     }
 
     /** A lane that holds less fetches more. As early as the bound allows, so that the store works while the subscriber does. */
-    int lowWatermarkBytes() {
-        int share = shareBytes();
-        return Math.max(share / 2, Math.min(share, aheadBytes() - share));
+    int lowWaterMarkBytes() {
+        int read = readBytes();
+        return Math.max(read / 2, Math.min(read, shareBytes() - read));
     }
 
     /** How much a lane fetches at a time. */
-    private int shareBytes() {
-        return Math.max(MIN_SHARE_BYTES, Math.min(MAX_SHARE_BYTES, aheadBytes() / 3 * 2));
+    private int readBytes() {
+        return Math.max(MIN_READ_BYTES, Math.min(MAX_READ_BYTES, shareBytes() / 3 * 2));
     }
 
-    /** A lane's part of the read-ahead. */
-    private int aheadBytes() {
+    /** A lane's share of the read-ahead. */
+    private int shareBytes() {
         return options.maxBytesAhead() / Math.max(1, bySegment.size());
     }
 
@@ -231,7 +231,7 @@ public final class Lanes<T> {
 
     /** A lane holds no complete event; {@code bytes} is the size of the one that it has begun, or 0. */
     void needsRest(Lane<T> lane, int bytes) {
-        if (bytes > aheadBytes() && !lane.isPaused()) {
+        if (bytes > shareBytes() && !lane.isPaused()) {
             largeEvents.reserve(lane, bytes);
         } else {
             needsFetch(lane);
@@ -239,7 +239,7 @@ public final class Lanes<T> {
     }
 
     /** A lane has emitted or dropped the event that it had begun. */
-    void passed(Lane<T> lane) {
+    void release(Lane<T> lane) {
         largeEvents.release(lane);
     }
 
