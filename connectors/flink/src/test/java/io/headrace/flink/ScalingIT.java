@@ -163,7 +163,7 @@ final class ScalingIT extends SourceJobs {
                             Duration.ZERO))
                     .getJobExecutionResult()
                     .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
-            assertThat(logged.text()).contains("Triggered a checkpoint for 1 merged segments");
+            assertThat(logged.text()).contains("merged segments that wait for it: 1");
         }
         awaitAll();
     }

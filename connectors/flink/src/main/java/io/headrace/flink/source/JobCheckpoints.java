@@ -17,24 +17,23 @@ import org.slf4j.LoggerFactory;
 final class JobCheckpoints {
     private static final Logger LOG = LoggerFactory.getLogger(JobCheckpoints.class);
 
-    private final @Nullable CheckpointCoordinator coordinator;
+    /** Null if the job takes no checkpoints, or that is unknown. */
+    private @Nullable CheckpointCoordinator coordinator;
+
+    private boolean areDisabled;
     private CompletableFuture<?> triggered = CompletableFuture.completedFuture(null);
 
     /** @param context of an enumerator that has started */
     JobCheckpoints(SplitEnumeratorContext<?> context) {
-        this.coordinator = coordinatorOf(context);
-    }
-
-    private static @Nullable CheckpointCoordinator coordinatorOf(SplitEnumeratorContext<?> context) {
         try {
             Method getter = context.getClass().getDeclaredMethod("getCoordinatorContext");
             getter.setAccessible(true);
             CheckpointCoordinator found =
                     ((OperatorCoordinator.Context) getter.invoke(context)).getCheckpointCoordinator();
-            return found != null && found.isPeriodicCheckpointingConfigured() ? found : null;
+            areDisabled = found == null || !found.isPeriodicCheckpointingConfigured();
+            coordinator = areDisabled ? null : found;
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
             warn(e);
-            return null;
         }
     }
 
@@ -44,16 +43,16 @@ final class JobCheckpoints {
                 cause);
     }
 
-    /** Whether the job is known to take checkpoints. */
-    boolean areEnabled() {
-        return coordinator != null;
+    /** Whether the job is known to take none. In doubt they are waited for, since the order of events depends on that. */
+    boolean areDisabled() {
+        return areDisabled;
     }
 
     /**
      * Brings the next checkpoint forward. It counts as a periodic one, so Flink keeps the job's minimum pause and its limit on concurrent
      * checkpoints, and takes none while the job is being stopped.
      *
-     * @return false if it is too early, because the one that was triggered before has not ended, or the job does not run
+     * @return false if there is nobody to ask, the one that was triggered before has not ended, or the job does not run
      */
     boolean trigger() {
         try {

@@ -246,9 +246,8 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     }
 
     private Duration handOverWait() {
-        boolean hasCheckpoints = checkpoints != null && checkpoints.areEnabled();
-        return Objects.requireNonNullElse(
-                settings.handOverWait(), hasCheckpoints || settings.end() == null ? HAND_OVER_WAIT : Duration.ZERO);
+        boolean waitsInVain = settings.end() != null && checkpoints != null && checkpoints.areDisabled();
+        return Objects.requireNonNullElse(settings.handOverWait(), waitsInVain ? Duration.ZERO : HAND_OVER_WAIT);
     }
 
     /** Once for each segment that waits for a checkpoint: if that one fails, the next comes at its usual time. */
@@ -256,7 +255,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         Set<String> waiting = ledger.awaitingCheckpoint();
         triggeredFor.retainAll(waiting);
         if (!triggeredFor.containsAll(waiting) && checkpoints != null && checkpoints.trigger()) {
-            LOG.info("Triggered a checkpoint for {} merged segments", waiting.size());
+            LOG.info("Asked for an early checkpoint; merged segments that wait for it: {}", waiting.size());
             triggeredFor.addAll(waiting);
         }
     }
