@@ -194,6 +194,19 @@ final class ReadingIT extends SparkTest {
     }
 
     @Test
+    void aStreamThatWasCreatedAgainAfterItsEndWasRead(@TempDir Path checkpoint) throws Exception {
+        StreamName stream = stream("ended", 1);
+        write(stream, 0, 1);
+        STREAMS.sealStream(stream).blockingAwait();
+        assertThat(all(readAvailable(following(stream), checkpoint))).hasSize(10);
+        assertThat(all(readAvailable(following(stream), checkpoint))).isEmpty();
+        STREAMS.deleteStream(stream).ignoreElement().blockingAwait();
+        write(stream("ended", 1), 0, 2);
+        assertThatThrownBy(() -> readAvailable(following(stream), checkpoint))
+                .hasStackTraceContaining("shop/ended was deleted, and possibly created again");
+    }
+
+    @Test
     void streamsThatComeLater(@TempDir Path checkpoint) throws Exception {
         write(stream("found-1", 1), 0, 1);
         DataStreamReader reader = SPARK.readStream()

@@ -109,6 +109,31 @@ final class SegmentReaderTest extends ClientTest {
         reading.cancel();
     }
 
+    /** As when Flink aligns watermarks: what a fast segment has stays at the store. */
+    @Test
+    void aPausedSegmentTakesNoMoreThanItsShare() {
+        StreamName fast = stream("a", 1);
+        StreamName slow = stream("b", 1);
+        reader.add(whole(fast, 0));
+        reader.add(whole(slow, 0));
+        reader.pause(name(fast, 0));
+        TestSubscriber<SegmentEvent<String>> reading = reader.events().test();
+        client.writer(fast, Serializers.bytes())
+                .writeAll(Flowable.range(0, 2000).map(i -> new byte[10_000]))
+                .blockingAwait();
+        double before = reads();
+        for (int written = 1; written <= 20; written++) {
+            int all = written;
+            write(slow, all - 1, all);
+            await(() -> events(reading).size() == all);
+        }
+        // One for each event of the slow one; the fast one may have had a read under way.
+        assertThat(reads() - before).isLessThanOrEqualTo(21);
+        reader.resume(name(fast, 0));
+        await(() -> events(reading).size() == 2020);
+        reading.cancel();
+    }
+
     /** As a job under back-pressure: each turn of the reader ends without demand. */
     @Test
     void aSegmentIsFetchedWhileAnotherOneMeetsAllDemand() {
