@@ -39,10 +39,7 @@ final class DeletedDataIT extends SourceJobs {
     @Test
     void whatRetentionHasDeletedIsAnErrorOrSkipped() throws Exception {
         StreamName stream = stream("a", 1);
-        write(stream, 1);
-        JobClient job = start(source(stream), 1, "");
-        awaitAll();
-        String savepoint = stop(job);
+        String savepoint = savepointAfterFirstEvents(stream);
         long read = length(stream);
         write(stream, 1);
         long deleted = length(stream) - read;
@@ -67,10 +64,7 @@ final class DeletedDataIT extends SourceJobs {
     void segmentsThatRetentionHasDeletedAreAnErrorOrCounted() throws Exception {
         StreamName stream = stream("a", 1);
         String begin = admin.tail(stream).blockingGet().toText();
-        write(stream, 1);
-        JobClient job = start(source(stream), 1, "");
-        awaitAll();
-        String savepoint = stop(job);
+        String savepoint = savepointAfterFirstEvents(stream);
         write(stream, 1);
         String end = admin.tail(stream).blockingGet().toText();
         long length = length(stream);
@@ -108,10 +102,7 @@ final class DeletedDataIT extends SourceJobs {
     @Test
     void aStreamThatWasMadeAnewIsNotTakenForTheFormerOne() throws Exception {
         StreamName stream = stream("a", 1);
-        write(stream, 1);
-        JobClient job = start(source(stream), 1, "");
-        awaitAll();
-        String savepoint = stop(job);
+        String savepoint = savepointAfterFirstEvents(stream);
         admin.sealStream(stream).blockingAwait();
         admin.deleteStream(stream).ignoreElement().blockingAwait();
         stream("a", 1);
@@ -169,6 +160,13 @@ final class DeletedDataIT extends SourceJobs {
         start(source, 1, stopWhenRunning(job));
         write(stream, 5);
         awaitAll();
+    }
+
+    private String savepointAfterFirstEvents(StreamName stream) throws Exception {
+        write(stream, 1);
+        JobClient job = start(source(stream), 1, "");
+        awaitAll();
+        return stop(job);
     }
 
     /** Starts a job, and waits until it knows that it has read all of a stream. */

@@ -82,6 +82,18 @@ final class EventTimeIT extends SourceJobs {
         }
     }
 
+    private void startMarkingLate(StreamName one, StreamName other, int sourceSubtasks) throws Exception {
+        StreamExecutionEnvironment env = environment("");
+        env.getConfig().setAutoWatermarkInterval(1);
+        env.setParallelism(1);
+        env.fromSource(source(one).streams(one.toString(), other.toString()).build(), times(), "source")
+                .setParallelism(sourceSubtasks)
+                .process(new Late())
+                .map(new Kept(scope))
+                .sinkTo(new DiscardingSink<>());
+        start(env);
+    }
+
     @Test
     void noEventIsLateAfterAScaling() throws Exception {
         StreamName ahead = stream("ahead", 1);
@@ -92,19 +104,7 @@ final class EventTimeIT extends SourceJobs {
             scale(stream, segments);
         }
         write(stream, 5);
-        StreamExecutionEnvironment env = environment("");
-        env.getConfig().setAutoWatermarkInterval(1);
-        env.setParallelism(1);
-        env.fromSource(
-                        source(stream)
-                                .streams(ahead.toString(), stream.toString())
-                                .build(),
-                        times(),
-                        "source")
-                .process(new Late())
-                .map(new Kept(scope))
-                .sinkTo(new DiscardingSink<>());
-        start(env);
+        startMarkingLate(ahead, stream, 1);
         await(() -> Kept.of(scope).size() == 1 + written * KEYS);
         assertThat(Kept.of(scope)).noneMatch(event -> event.startsWith("late"));
     }
@@ -113,20 +113,7 @@ final class EventTimeIT extends SourceJobs {
     void eventTimeWaitsForASubtaskThatHasNotHadAnEventYet() throws Exception {
         StreamName ahead = stream("ahead", 1);
         StreamName behind = stream("behind", 1);
-        StreamExecutionEnvironment env = environment("");
-        env.getConfig().setAutoWatermarkInterval(1);
-        env.setParallelism(1);
-        env.fromSource(
-                        source(ahead)
-                                .streams(ahead.toString(), behind.toString())
-                                .build(),
-                        times(),
-                        "source")
-                .setParallelism(2)
-                .process(new Late())
-                .map(new Kept(scope))
-                .sinkTo(new DiscardingSink<>());
-        start(env);
+        startMarkingLate(ahead, behind, 2);
         for (int time = 1000; time < 1005; time++) {
             String event = "ahead/" + time;
             write(ahead, event);
