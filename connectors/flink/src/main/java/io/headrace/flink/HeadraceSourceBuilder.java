@@ -114,7 +114,7 @@ public final class HeadraceSourceBuilder<T> {
         return this;
     }
 
-    /** How often to look for new streams that match the pattern, or replace sealed ones; one minute by default, zero for never. */
+    /** How often to look for new streams of the pattern, and whether a sealed stream was deleted and created again; one minute by default, zero for never. */
     public HeadraceSourceBuilder<T> discoveryInterval(Duration interval) {
         discoveryInterval = interval;
         return this;

@@ -72,7 +72,8 @@ final class TableOptions {
     static final ConfigOption<Duration> DISCOVERY_INTERVAL = key("scan.stream-discovery.interval")
             .durationType()
             .noDefaultValue()
-            .withDescription("How often to look for new streams of the pattern; 0 for never.");
+            .withDescription(
+                    "How often to look for new streams of the pattern, and for sealed ones that were created again; 0 for never.");
     static final ConfigOption<Duration> HAND_OVER_WAIT = key("scan.hand-over-wait")
             .durationType()
             .noDefaultValue()
