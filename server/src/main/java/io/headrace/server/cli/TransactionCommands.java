@@ -6,6 +6,7 @@ import io.headrace.client.OpenTransaction;
 import io.headrace.client.StreamName;
 import io.headrace.client.Transaction;
 import io.headrace.client.WriterOptions;
+import io.headrace.server.cli.session.Advice;
 import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.session.Session;
 import io.headrace.server.cli.session.Subject;
@@ -151,8 +152,16 @@ final class TransactionCommands {
                 .any(open -> open.owner().equals(Optional.of(owner)))
                 .blockingGet();
         if (!hasAny) {
+            requireStream(session, stream);
             throw CommandException.failed(owner + " has no prepared transactions in " + stream
                     + "; headrace transaction list --open " + stream + " shows the owners");
+        }
+    }
+
+    /** For a stream that does not exist the server lists no transactions, and no error. */
+    private static void requireStream(Session session, StreamName stream) {
+        if (!session.administration().streamExists(stream).blockingGet()) {
+            throw Advice.absent("stream", session.client(), Subject.stream(stream));
         }
     }
 
@@ -180,6 +189,7 @@ final class TransactionCommands {
                     boolean open)
             throws InterruptedException {
         connection.run(Subject.stream(stream), session -> {
+            requireStream(session, stream);
             if (open) {
                 session.printer()
                         .list(

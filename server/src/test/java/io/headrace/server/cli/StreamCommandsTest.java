@@ -286,6 +286,10 @@ final class StreamCommandsTest extends CommandTest {
         String stream = stream("words", 1);
         assertThat(fails("read " + scope + "/wrods"))
                 .contains("there is no stream", "did you mean " + stream + "?", "headrace stream list " + scope);
+        for (String command : List.of("list", "list --open", "abort --owner job")) {
+            assertThat(fails("transaction " + command + " " + scope + "/wrods"))
+                    .contains("did you mean " + stream + "?");
+        }
         assertThat(fails("read " + scope + "x/words")).contains("there is no scope", "did you mean " + scope + "?");
         assertThat(isMisused("read words")).contains("is not of the form scope/stream");
         assertThat(isMisused("stream descibe " + stream)).contains("did you mean", "describe");
