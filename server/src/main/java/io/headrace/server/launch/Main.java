@@ -362,6 +362,7 @@ public final class Main {
             // As from main, so that the classes of a preload are archived, too.
             commands.run(Preload.begin("scope"), "scope", "list", "--controller", controller);
             commands.run("stream", "list", Demo.SCOPE, "--controller", controller);
+            var unused = Doctor.examineProcess(Settings.resolve(Map.of(), Map.of(), null));
         }
         try (ThrowawayServer server = ThrowawayServer.startSecured()) {
             Addresses addresses = server.addresses();

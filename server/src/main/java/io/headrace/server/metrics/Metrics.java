@@ -17,6 +17,7 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 
 /** The numbers of a process, its JVM's included, for Prometheus. May be used from any thread. */
 public final class Metrics implements MultiCollector, AutoCloseable {
@@ -24,20 +25,34 @@ public final class Metrics implements MultiCollector, AutoCloseable {
     public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
     private final List<Source> sources = new CopyOnWriteArrayList<>();
-    private final PrometheusMeterRegistry registry;
-    private final JvmGcMetrics collections = new JvmGcMetrics();
 
-    public Metrics() {
-        PrometheusRegistry all = new PrometheusRegistry();
-        registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT, all, Clock.SYSTEM);
-        new JvmMemoryMetrics().bindTo(registry);
-        new JvmThreadMetrics().bindTo(registry);
-        new ClassLoaderMetrics().bindTo(registry);
-        new ProcessorMetrics().bindTo(registry);
-        new FileDescriptorMetrics().bindTo(registry);
-        new UptimeMetrics().bindTo(registry);
-        collections.bindTo(registry);
-        all.register(this);
+    /** Made by the first scrape: that would be a tenth of a server's start. */
+    private @Nullable Registry registry;
+
+    private boolean closed;
+
+    /** The numbers of the JVM beside the given ones. Garbage collections are counted from when it is made. */
+    private static final class Registry {
+        private final PrometheusMeterRegistry meters;
+        private final JvmGcMetrics collections = new JvmGcMetrics();
+
+        Registry(MultiCollector own) {
+            PrometheusRegistry all = new PrometheusRegistry();
+            meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT, all, Clock.SYSTEM);
+            new JvmMemoryMetrics().bindTo(meters);
+            new JvmThreadMetrics().bindTo(meters);
+            new ClassLoaderMetrics().bindTo(meters);
+            new ProcessorMetrics().bindTo(meters);
+            new FileDescriptorMetrics().bindTo(meters);
+            new UptimeMetrics().bindTo(meters);
+            collections.bindTo(meters);
+            all.register(own);
+        }
+
+        void close() {
+            collections.close();
+            meters.close();
+        }
     }
 
     /** Adds a source of numbers. */
@@ -57,14 +72,26 @@ public final class Metrics implements MultiCollector, AutoCloseable {
         return samples;
     }
 
-    /** All numbers of this moment, in the text format of Prometheus. May take some milliseconds. */
+    /** All numbers of this moment, in the text format of Prometheus. Blocks for some milliseconds, longer the first time. */
     public String text() {
-        return registry.scrape();
+        return registry().meters.scrape();
+    }
+
+    private synchronized Registry registry() {
+        if (registry == null) {
+            if (closed) {
+                throw new IllegalStateException("the server is ending");
+            }
+            registry = new Registry(this);
+        }
+        return registry;
     }
 
     @Override
-    public void close() {
-        collections.close();
-        registry.close();
+    public synchronized void close() {
+        closed = true;
+        if (registry != null) {
+            registry.close();
+        }
     }
 }

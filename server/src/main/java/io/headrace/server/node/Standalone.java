@@ -38,6 +38,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -80,6 +81,12 @@ public final class Standalone {
                 DataDirectory::close);
         PartitionCounts counts = PartitionCounts.readOrCreate(data.path(), settings);
         LocalJournal journal = started.add("journal", LocalJournal.open(data.path(), settings), LocalJournal::close);
+        // On another processor, while this one sets up Netty and Vert.x.
+        Path rows = data.path().resolve("rows");
+        CompletableFuture<Void> preloaded = CompletableFuture.runAsync(() -> {
+            RocksCheckpointStore.loadLibrary(rows);
+            ControlVerticle.preload();
+        });
         ChunkStorage chunks = started.add(
                 "chunks",
                 ChunkStorages.open(data.path().resolve(LocalJournal.CHECKPOINTS).toUri()),
@@ -100,9 +107,7 @@ public final class Standalone {
                 .sum());
         DiskSpace disk = journal.disk();
         Vertx vertx = started.add("event loops", vertx(ports), v -> Await.result("ending", v.close(), END_LIMIT));
-        Path rows = data.path().resolve("rows");
-        RocksCheckpointStore.loadLibrary(rows);
-
+        preloaded.join();
         RocksCheckpointStore checkpoints = started.add(
                 "rows", new RocksCheckpointStore(rows, chunks, RocksOptions.DEFAULT), RocksCheckpointStore::close);
 

@@ -158,14 +158,8 @@ public final class ControlVerticle extends VerticleBase {
 
     private void register(GrpcServer grpc) {
         Procedure.Target target = (command, replyTo) -> streams.submit(command.scope(), command, replyTo);
-        List<Procedure<?, ?>> procedures = new ArrayList<>();
-        procedures.addAll(ScopeProcedures.all(target));
-        procedures.addAll(StreamProcedures.all(target));
+        List<Procedure<?, ?>> procedures = answeredByPartitions(target);
         procedures.addAll(SegmentProcedures.all(target, this::controllers, directory, stores));
-        procedures.addAll(TransactionProcedures.all(target));
-        procedures.addAll(GroupProcedures.all(target));
-        procedures.addAll(MirrorProcedures.all(target));
-        procedures.addAll(TableProcedures.all(target));
         procedures.add(Procedure.local(
                 "noteMirrorLags",
                 MirrorLags.getDefaultInstance(),
@@ -177,6 +171,22 @@ public final class ControlVerticle extends VerticleBase {
                 ScopesResponse.getDefaultInstance(),
                 new ScopeListing(streams)));
         procedures.forEach(procedure -> register(grpc, procedure));
+    }
+
+    private static List<Procedure<?, ?>> answeredByPartitions(Procedure.Target target) {
+        List<Procedure<?, ?>> procedures = new ArrayList<>();
+        procedures.addAll(ScopeProcedures.all(target));
+        procedures.addAll(StreamProcedures.all(target));
+        procedures.addAll(TransactionProcedures.all(target));
+        procedures.addAll(GroupProcedures.all(target));
+        procedures.addAll(MirrorProcedures.all(target));
+        procedures.addAll(TableProcedures.all(target));
+        return procedures;
+    }
+
+    /** Initializes the classes of Protobuf and of most messages on this thread, so that a start need not on its event loop. */
+    public static void preload() {
+        var unused = answeredByPartitions((command, replyTo) -> {});
     }
 
     private void handle(GrpcServer grpc, HttpServerRequest request) {
