@@ -2,6 +2,7 @@
 package io.headrace.engine.streams;
 
 import io.headrace.codecs.name.Names;
+import io.headrace.engine.dispatch.TypeTable;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.streams.Row.ConfigurationRow;
@@ -53,6 +54,37 @@ import java.util.TreeMap;
  * ended: then it is in force.
  */
 final class Mirroring implements Workflow {
+
+    /** Takes steps of one type, for a stream that is mirrored and not busy. */
+    @FunctionalInterface
+    private interface StepHandler<S> {
+        void take(
+                StreamCommand.MirrorStream command,
+                StreamData stream,
+                S step,
+                ReplyTo<? super StreamReply> replyTo,
+                Context c);
+    }
+
+    private final TypeTable<MirrorStep, StepHandler<MirrorStep>> steps = new TypeTable<>(MirrorStep.class);
+
+    Mirroring() {
+        put(Begin.class, (command, stream, step, replyTo, c) -> c.reply(replyTo, state(stream)));
+        put(Configure.class, Mirroring::configure);
+        put(Advance.class, Mirroring::advance);
+        put(Skip.class, (command, stream, step, replyTo, c) -> skip(stream, step, replyTo, c));
+        put(Truncate.class, Mirroring::truncate);
+        put(Note.class, (command, stream, step, replyTo, c) -> note(stream, step, replyTo, c));
+        put(Seal.class, (command, stream, step, replyTo, c) -> seal(command, stream, replyTo, c));
+        put(Release.class, (command, stream, step, replyTo, c) -> begin(command, new ReleaseStream(), replyTo, c));
+        steps.check();
+    }
+
+    private <S extends MirrorStep> void put(Class<S> type, StepHandler<S> handler) {
+        steps.put(
+                type,
+                (command, stream, step, replyTo, c) -> handler.take(command, stream, type.cast(step), replyTo, c));
+    }
 
     /** Refuses a client's command if it would change a mirrored stream; false if the command may be executed. */
     boolean refuses(StreamCommand command, ReplyTo<? super StreamReply> replyTo, Context c) {
@@ -122,7 +154,7 @@ final class Mirroring implements Workflow {
             c.enqueue(new Subject.OfStream(name), command, replyTo);
         } else {
             try {
-                take(command, stream, replyTo, c);
+                steps.get(command.step()).take(command, stream, command.step(), replyTo, c);
             } catch (IllegalArgumentException e) {
                 c.fail(replyTo, Code.INVALID_ARGUMENT, "the stream " + name + ": " + e.getMessage());
             }
@@ -178,37 +210,25 @@ final class Mirroring implements Workflow {
         c.begin(subject, work);
     }
 
-    private static void take(
+    private static void seal(
             StreamCommand.MirrorStream command, StreamData stream, ReplyTo<? super StreamReply> replyTo, Context c) {
-        MirrorStep step = command.step();
-        if (step instanceof Configure configure) {
-            configure(command, stream, configure.configuration(), replyTo, c);
-        } else if (step instanceof Advance advance) {
-            advance(command, stream, advance, replyTo, c);
-        } else if (step instanceof Skip skip) {
-            skip(stream, skip, replyTo, c);
-        } else if (step instanceof Truncate truncate) {
-            truncate(command, stream, cut(stream, truncate.cut()), replyTo, c);
-        } else if (step instanceof Note note) {
-            note(stream, note, replyTo, c);
-        } else if (step instanceof Seal && !stream.isSealed()) {
-            Subject subject = new Subject.OfStream(command.stream());
-            c.put(stream.row.with(StreamState.SEALING));
-            c.enqueue(subject, command, replyTo);
-            c.release(subject);
-        } else if (step instanceof Release) {
-            begin(command, new ReleaseStream(), replyTo, c);
-        } else {
+        if (stream.isSealed()) {
             c.reply(replyTo, state(stream));
+            return;
         }
+        Subject subject = new Subject.OfStream(command.stream());
+        c.put(stream.row.with(StreamState.SEALING));
+        c.enqueue(subject, command, replyTo);
+        c.release(subject);
     }
 
     private static void configure(
             StreamCommand.MirrorStream command,
             StreamData stream,
-            StreamConfiguration wanted,
+            Configure step,
             ReplyTo<? super StreamReply> replyTo,
             Context c) {
+        StreamConfiguration wanted = step.configuration();
         ConfigurationRow present = new ConfigurationRow(stream.name(), stream.configuration);
         if (!wanted.isValid()) {
             throw new IllegalArgumentException("the configuration is not within the limits");
@@ -292,9 +312,10 @@ final class Mirroring implements Workflow {
     private static void truncate(
             StreamCommand.MirrorStream command,
             StreamData stream,
-            StreamCut cut,
+            Truncate step,
             ReplyTo<? super StreamReply> replyTo,
             Context c) {
+        StreamCut cut = cut(stream, step.cut());
         StreamCut former = stream.head();
         if (cut.offsets().size() > StreamTruncation.MAX_CUT || !StreamCuts.isValid(stream.graph, cut)) {
             throw new IllegalArgumentException("no reader could be at the cut " + cut.offsets());

@@ -7,6 +7,7 @@ import io.headrace.engine.streams.Work.Subject;
 import io.headrace.engine.streams.api.MirrorStep;
 import io.headrace.engine.streams.api.ReaderGroupConfiguration;
 import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamReply.Code;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.ToLongFunction;
 
 /**
  * Callers that cannot be answered yet. Some wait for work to end; the commands of others are queued until other work on
@@ -38,6 +40,28 @@ final class Waiters {
             new Failed(Code.DEADLINE_EXCEEDED, "the operation is not finished yet; it continues in the background");
     private static final Failed NOT_BEGUN = new Failed(
             Code.DEADLINE_EXCEEDED, "another operation is still running; this one was not started, try again");
+
+    /** Rough heap size of what can be large in a command, or in the step of a mirror. Other types have nothing large. */
+    private static final Map<Class<?>, ToLongFunction<Object>> CONTENTS = Map.ofEntries(
+            weighs(StreamCommand.TruncateStream.class, c -> weight(c.cut())),
+            weighs(StreamCommand.UpdateStream.class, c -> weight(c.configuration())),
+            weighs(
+                    StreamCommand.Scale.class,
+                    c -> 96L * (c.ranges().size() + c.sealedSegments().size())),
+            weighs(StreamCommand.MirrorStream.class, c -> contents(c.step())),
+            weighs(StreamCommand.MirrorReaderGroup.class, c -> weight(c.configuration())),
+            weighs(StreamCommand.CreateReaderGroup.class, c -> weight(c.configuration())),
+            weighs(StreamCommand.UpdateReaderGroup.class, c -> weight(c.configuration())),
+            weighs(
+                    MirrorStep.Begin.class,
+                    step -> weight(step.configuration())
+                            + step.history().stream()
+                                    .mapToLong(Waiters::contents)
+                                    .sum()),
+            weighs(MirrorStep.Advance.class, step -> 64 + 64L * step.segments().size()),
+            weighs(MirrorStep.Configure.class, step -> weight(step.configuration())),
+            weighs(MirrorStep.Note.class, step -> weight(step.position())),
+            weighs(MirrorStep.Truncate.class, step -> weight(step.cut())));
 
     /** What a caller may wait for. */
     enum Event {
@@ -221,42 +245,25 @@ final class Waiters {
         queues.clear();
     }
 
-    /** Rough heap size of a command. */
-    private static long weight(StreamCommand command) {
-        long bytes = 1_024;
-        if (command instanceof StreamCommand.TruncateStream c) {
-            bytes += 96L * c.cut().offsets().size();
-        } else if (command instanceof StreamCommand.UpdateStream c) {
-            bytes += 512L * c.configuration().tags().size();
-        } else if (command instanceof StreamCommand.Scale c) {
-            bytes += 96L * (c.ranges().size() + c.sealedSegments().size());
-        } else if (command instanceof StreamCommand.MirrorStream c) {
-            bytes += weight(c.step());
-        } else if (command instanceof StreamCommand.MirrorReaderGroup c) {
-            bytes += weight(c.configuration());
-        } else if (command instanceof StreamCommand.CreateReaderGroup c) {
-            bytes += weight(c.configuration());
-        } else if (command instanceof StreamCommand.UpdateReaderGroup c) {
-            bytes += weight(c.configuration());
-        }
-        return bytes;
+    private static <T> Map.Entry<Class<?>, ToLongFunction<Object>> weighs(Class<T> type, ToLongFunction<T> bytes) {
+        return Map.entry(type, value -> bytes.applyAsLong(type.cast(value)));
     }
 
-    private static long weight(MirrorStep step) {
-        if (step instanceof MirrorStep.Begin begin) {
-            return 512L * begin.configuration().tags().size()
-                    + begin.history().stream().mapToLong(Waiters::weight).sum();
-        } else if (step instanceof MirrorStep.Advance advance) {
-            return 64 + 64L * advance.segments().size();
-        } else if (step instanceof MirrorStep.Configure configure) {
-            return 512L * configure.configuration().tags().size();
-        }
-        if (step instanceof MirrorStep.Note note) {
-            return 96L * note.position().offsets().size();
-        }
-        return step instanceof MirrorStep.Truncate truncate
-                ? 96L * truncate.cut().offsets().size()
-                : 0;
+    private static long contents(Object commandOrStep) {
+        return CONTENTS.getOrDefault(commandOrStep.getClass(), small -> 0).applyAsLong(commandOrStep);
+    }
+
+    /** Rough heap size of a command. */
+    private static long weight(StreamCommand command) {
+        return 1_024 + contents(command);
+    }
+
+    private static long weight(StreamCut cut) {
+        return 96L * cut.offsets().size();
+    }
+
+    private static long weight(StreamConfiguration configuration) {
+        return 512L * configuration.tags().size();
     }
 
     private static long weight(ReaderGroupConfiguration configuration) {

@@ -16,8 +16,10 @@ import io.headrace.codecs.control.StreamConfig;
 import io.headrace.codecs.control.StreamCut;
 import io.headrace.codecs.control.StreamInfo;
 import io.headrace.security.Resource;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
 /** Which procedures change what there is. Those that writers and readers need for their work do not count. */
 final class Changes {
@@ -39,6 +41,21 @@ final class Changes {
             "createKeyValueTable",
             "deleteKeyValueTable");
 
+    /** What the requests of these procedures are about. */
+    private static final Map<Class<?>, Function<Message, Resource>> SUBJECTS = Map.ofEntries(
+            about(ScopeInfo.class, scope -> Resource.scope(scope.getScope())),
+            about(StreamInfo.class, Changes::stream),
+            about(StreamConfig.class, config -> stream(config.getStreamInfo())),
+            about(StreamCut.class, cut -> stream(cut.getStreamInfo())),
+            about(MirrorStep.class, step -> stream(step.getStreamInfo())),
+            about(ScaleRequest.class, scaling -> stream(scaling.getStreamInfo())),
+            about(
+                    ReaderGroupConfiguration.class,
+                    group -> Resource.readerGroup(group.getScope(), group.getReaderGroupName())),
+            about(ReaderGroupInfo.class, group -> Resource.readerGroup(group.getScope(), group.getReaderGroup())),
+            about(KeyValueTableConfig.class, table -> Resource.table(table.getScope(), table.getKvtName())),
+            about(KeyValueTableInfo.class, table -> Resource.table(table.getScope(), table.getKvtName())));
+
     private Changes() {}
 
     /** What a call has changed; empty if nothing, or only data. */
@@ -56,28 +73,16 @@ final class Changes {
     }
 
     private static Resource subject(Message request) {
-        if (request instanceof ScopeInfo scope) {
-            return Resource.scope(scope.getScope());
-        } else if (request instanceof StreamInfo stream) {
-            return stream(stream);
-        } else if (request instanceof StreamConfig stream) {
-            return stream(stream.getStreamInfo());
-        } else if (request instanceof StreamCut cut) {
-            return stream(cut.getStreamInfo());
-        } else if (request instanceof MirrorStep step) {
-            return stream(step.getStreamInfo());
-        } else if (request instanceof ScaleRequest scaling) {
-            return stream(scaling.getStreamInfo());
-        } else if (request instanceof ReaderGroupConfiguration group) {
-            return Resource.readerGroup(group.getScope(), group.getReaderGroupName());
-        } else if (request instanceof ReaderGroupInfo group) {
-            return Resource.readerGroup(group.getScope(), group.getReaderGroup());
-        } else if (request instanceof KeyValueTableConfig table) {
-            return Resource.table(table.getScope(), table.getKvtName());
-        } else if (request instanceof KeyValueTableInfo table) {
-            return Resource.table(table.getScope(), table.getKvtName());
+        Function<Message, Resource> subject = SUBJECTS.get(request.getClass());
+        if (subject == null) {
+            throw new IllegalStateException("nobody has said what " + request.getClass() + " is about");
         }
-        throw new IllegalStateException("nobody has said what " + request.getClass() + " is about");
+        return subject.apply(request);
+    }
+
+    private static <M extends Message> Map.Entry<Class<?>, Function<Message, Resource>> about(
+            Class<M> type, Function<M, Resource> subject) {
+        return Map.entry(type, request -> subject.apply(type.cast(request)));
     }
 
     private static Resource stream(StreamInfo info) {

@@ -26,12 +26,15 @@ import io.headrace.codecs.versioned.VersionedWriter;
 import io.headrace.codecs.wire.WireFormatException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Changes to the state of a reader group: versioned objects with an additional byte after the format byte, which tells
@@ -41,91 +44,95 @@ public final class GroupRecordFormat {
     private static final int VERSION = 0;
     private static final int FORMAT_BYTES = 1;
 
-    private static final int START = 0;
-    private static final int REPLACE = 1;
-    private static final int ADD_READER = 2;
-    private static final int REMOVE_READER = 3;
-    private static final int RELEASE_SEGMENT = 4;
-    private static final int ACQUIRE_SEGMENT = 5;
-    private static final int UPDATE_DISTANCE = 6;
-    private static final int COMPLETE_SEGMENT = 7;
-    private static final int PASS_CHECKPOINT = 8;
-    private static final int CREATE_CHECKPOINT = 9;
-    private static final int CLEAR_CHECKPOINTS = 10;
-    private static final int SET_PUBLISHED = 11;
-    private static final int SET_UPDATING = 12;
-    private static final int REMOVE_OUTSTANDING = 13;
+    /** One kind of change: the byte that tells it, and how its object is read and written. */
+    private record Kind<R extends GroupRecord>(
+            int code, Class<R> type, Function<Found, R> reader, BiConsumer<ByteBuf, R> writer) {
+
+        /** A kind whose object has one revision. */
+        static <T extends GroupRecord> Kind<T> plain(
+                int code, Class<T> type, Function<VersionedReader, T> reader, BiConsumer<VersionedWriter, T> writer) {
+            return new Kind<>(
+                    code,
+                    type,
+                    found -> reader.apply(found.required(0)),
+                    (out, change) -> VersionedWriter.write(out, VERSION, fields -> writer.accept(fields, change)));
+        }
+
+        void write(ByteBuf out, GroupRecord change) {
+            writer.accept(out, type.cast(change));
+        }
+    }
+
+    private static final List<Kind<?>> KINDS = List.of(
+            new Kind<>(0, Start.class, GroupRecordFormat::readStart, GroupRecordFormat::writeStart),
+            new Kind<>(
+                    1,
+                    Replace.class,
+                    found -> new Replace(GroupStateFormat.read(found)),
+                    (out, replace) -> GroupStateFormat.write(out, replace.state())),
+            Kind.plain(2, AddReader.class, in -> new AddReader(in.utf()), (out, add) -> out.utf(add.reader())),
+            Kind.plain(
+                    3,
+                    RemoveReader.class,
+                    in -> new RemoveReader(in.utf(), GroupFields.readOffsets(in)),
+                    (out, remove) -> GroupFields.writeOffsets(out.utf(remove.reader()), remove.offsets())),
+            Kind.plain(
+                    4,
+                    ReleaseSegment.class,
+                    in -> new ReleaseSegment(in.utf(), in.utf(), in.i64()),
+                    (out, release) ->
+                            out.utf(release.reader()).utf(release.segment()).i64(release.offset())),
+            Kind.plain(5, AcquireSegment.class, in -> new AcquireSegment(in.utf(), in.utf()), (out, acquire) -> out.utf(
+                            acquire.reader())
+                    .utf(acquire.segment())),
+            new Kind<>(6, UpdateDistance.class, GroupRecordFormat::readDistance, GroupRecordFormat::writeDistance),
+            new Kind<>(7, CompleteSegment.class, GroupRecordFormat::readComplete, GroupRecordFormat::writeComplete),
+            Kind.plain(
+                    8,
+                    PassCheckpoint.class,
+                    in -> new PassCheckpoint(in.utf(), in.utf(), GroupFields.readOffsets(in)),
+                    (out, pass) ->
+                            GroupFields.writeOffsets(out.utf(pass.checkpoint()).utf(pass.reader()), pass.offsets())),
+            Kind.plain(
+                    9,
+                    CreateCheckpoint.class,
+                    in -> new CreateCheckpoint(in.utf()),
+                    (out, create) -> out.utf(create.checkpoint())),
+            Kind.plain(
+                    10,
+                    ClearCheckpointsBefore.class,
+                    in -> new ClearCheckpointsBefore(in.utf()),
+                    (out, clear) -> out.utf(clear.checkpoint())),
+            Kind.plain(
+                    11, SetPublished.class, in -> new SetPublished(in.bool()), (out, set) -> out.bool(set.published())),
+            Kind.plain(12, SetUpdating.class, in -> new SetUpdating(in.bool()), (out, set) -> out.bool(set.updating())),
+            Kind.plain(
+                    13,
+                    RemoveOutstandingCheckpoints.class,
+                    in -> new RemoveOutstandingCheckpoints(),
+                    (out, remove) -> {}));
+
+    private static final Map<Integer, Kind<?>> BY_CODE =
+            KINDS.stream().collect(Collectors.toUnmodifiableMap(Kind::code, kind -> kind));
+    private static final Map<Class<?>, Kind<?>> BY_CLASS =
+            KINDS.stream().collect(Collectors.toUnmodifiableMap(Kind::type, kind -> kind));
 
     private GroupRecordFormat() {}
 
     public static byte[] toBytes(GroupRecord change) {
+        Kind<?> kind = BY_CLASS.get(change.getClass());
+        if (kind == null) {
+            throw new IllegalStateException("there is no format for " + change.getClass());
+        }
         return Bytes.written(out -> {
             ByteBuf object = Unpooled.buffer();
-            int type = write(object, change);
-            out.writeBytes(object, FORMAT_BYTES).writeByte(type).writeBytes(object);
+            kind.write(object, change);
+            out.writeBytes(object, FORMAT_BYTES).writeByte(kind.code()).writeBytes(object);
         });
     }
 
-    private static int write(ByteBuf out, GroupRecord change) {
-        if (change instanceof Start start) {
-            write(out, start);
-            return START;
-        } else if (change instanceof Replace replace) {
-            GroupStateFormat.write(out, replace.state());
-            return REPLACE;
-        } else if (change instanceof AddReader add) {
-            return write(out, ADD_READER, fields -> fields.utf(add.reader()));
-        } else if (change instanceof RemoveReader remove) {
-            return write(out, REMOVE_READER, fields -> {
-                fields.utf(remove.reader());
-                GroupFields.writeOffsets(fields, remove.offsets());
-            });
-        } else if (change instanceof ReleaseSegment release) {
-            return write(out, RELEASE_SEGMENT, fields -> fields.utf(release.reader())
-                    .utf(release.segment())
-                    .i64(release.offset()));
-        } else if (change instanceof AcquireSegment acquire) {
-            return write(
-                    out, ACQUIRE_SEGMENT, fields -> fields.utf(acquire.reader()).utf(acquire.segment()));
-        } else if (change instanceof UpdateDistance update) {
-            VersionedWriter.write(
-                    out,
-                    VERSION,
-                    fields -> fields.utf(update.reader()).i64(update.distance()),
-                    fields -> GroupFields.writePlaces(fields, update.places()));
-            return UPDATE_DISTANCE;
-        } else if (change instanceof CompleteSegment complete) {
-            write(out, complete);
-            return COMPLETE_SEGMENT;
-        }
-        return writeCheckpointing(out, change);
-    }
-
-    private static int writeCheckpointing(ByteBuf out, GroupRecord change) {
-        if (change instanceof PassCheckpoint pass) {
-            return write(out, PASS_CHECKPOINT, fields -> {
-                fields.utf(pass.checkpoint()).utf(pass.reader());
-                GroupFields.writeOffsets(fields, pass.offsets());
-            });
-        } else if (change instanceof CreateCheckpoint create) {
-            return write(out, CREATE_CHECKPOINT, fields -> fields.utf(create.checkpoint()));
-        } else if (change instanceof ClearCheckpointsBefore clear) {
-            return write(out, CLEAR_CHECKPOINTS, fields -> fields.utf(clear.checkpoint()));
-        } else if (change instanceof SetPublished set) {
-            return write(out, SET_PUBLISHED, fields -> fields.bool(set.published()));
-        } else if (change instanceof SetUpdating set) {
-            return write(out, SET_UPDATING, fields -> fields.bool(set.updating()));
-        }
-        return write(out, REMOVE_OUTSTANDING, fields -> {});
-    }
-
-    private static int write(ByteBuf out, int type, Consumer<VersionedWriter> fields) {
-        VersionedWriter.write(out, VERSION, fields);
-        return type;
-    }
-
     /** Settings as bytes, offsets of starts and ends; starts with ranges; whether it is being updated, which it is not. */
-    private static void write(ByteBuf out, Start start) {
+    private static void writeStart(ByteBuf out, Start start) {
         SortedMap<String, Long> offsets = new TreeMap<>();
         start.starts().forEach((segment, place) -> offsets.put(segment, place.offset()));
         VersionedWriter.write(
@@ -140,8 +147,16 @@ public final class GroupRecordFormat {
                 fields -> fields.bool(false));
     }
 
+    private static void writeDistance(ByteBuf out, UpdateDistance update) {
+        VersionedWriter.write(
+                out,
+                VERSION,
+                fields -> fields.utf(update.reader()).i64(update.distance()),
+                fields -> GroupFields.writePlaces(fields, update.places()));
+    }
+
     /** Reader, segment, map of successor to ids of its predecessors; ranges of the segment and its successors. */
-    private static void write(ByteBuf out, CompleteSegment complete) {
+    private static void writeComplete(ByteBuf out, CompleteSegment complete) {
         SortedMap<String, Optional<KeyRange>> ranges = new TreeMap<>();
         ranges.put(complete.segment(), complete.range());
         complete.successors().forEach((segment, successor) -> ranges.put(segment, successor.range()));
@@ -162,40 +177,21 @@ public final class GroupRecordFormat {
         if (in.readableBytes() <= FORMAT_BYTES) {
             throw new WireFormatException("no change to a reader group in " + in.readableBytes() + " bytes");
         }
-        int type = in.getUnsignedByte(in.readerIndex() + FORMAT_BYTES);
+        int code = in.getUnsignedByte(in.readerIndex() + FORMAT_BYTES);
         // Without the byte in between it is an object as any other.
         ByteBuf object = Unpooled.buffer(in.readableBytes());
         object.writeBytes(in, FORMAT_BYTES);
         object.writeBytes(in.skipBytes(1));
-        return read(type, VersionedReader.read(object, VERSION));
+        Found found = VersionedReader.read(object, VERSION);
+        Kind<?> kind = BY_CODE.get(code);
+        if (kind == null) {
+            throw new WireFormatException("a change to a reader group of the unknown kind " + code);
+        }
+        return kind.reader().apply(found);
     }
 
-    private static GroupRecord read(int type, Found found) {
+    private static Start readStart(Found found) {
         VersionedReader fields = found.required(0);
-        return switch (type) {
-            case START -> readStart(found, fields);
-            case REPLACE -> new Replace(GroupStateFormat.read(found));
-            case ADD_READER -> new AddReader(fields.utf());
-            case REMOVE_READER -> new RemoveReader(fields.utf(), GroupFields.readOffsets(fields));
-            case RELEASE_SEGMENT -> new ReleaseSegment(fields.utf(), fields.utf(), fields.i64());
-            case ACQUIRE_SEGMENT -> new AcquireSegment(fields.utf(), fields.utf());
-            case UPDATE_DISTANCE ->
-                new UpdateDistance(
-                        fields.utf(),
-                        fields.i64(),
-                        found.revision(1).map(GroupFields::readPlaces).orElseGet(TreeMap::new));
-            case COMPLETE_SEGMENT -> readComplete(found, fields);
-            case PASS_CHECKPOINT -> new PassCheckpoint(fields.utf(), fields.utf(), GroupFields.readOffsets(fields));
-            case CREATE_CHECKPOINT -> new CreateCheckpoint(fields.utf());
-            case CLEAR_CHECKPOINTS -> new ClearCheckpointsBefore(fields.utf());
-            case SET_PUBLISHED -> new SetPublished(fields.bool());
-            case SET_UPDATING -> new SetUpdating(fields.bool());
-            case REMOVE_OUTSTANDING -> new RemoveOutstandingCheckpoints();
-            default -> throw new WireFormatException("a change to a reader group of the unknown kind " + type);
-        };
-    }
-
-    private static Start readStart(Found found, VersionedReader fields) {
         GroupConfig config = GroupConfigFormat.read(GroupStateFormat.readBuffer(fields));
         SortedMap<String, Place> starts = new TreeMap<>();
         GroupFields.readOffsets(fields)
@@ -205,7 +201,16 @@ public final class GroupRecordFormat {
         return new Start(config, starts, ends);
     }
 
-    private static CompleteSegment readComplete(Found found, VersionedReader fields) {
+    private static UpdateDistance readDistance(Found found) {
+        VersionedReader fields = found.required(0);
+        return new UpdateDistance(
+                fields.utf(),
+                fields.i64(),
+                found.revision(1).map(GroupFields::readPlaces).orElseGet(TreeMap::new));
+    }
+
+    private static CompleteSegment readComplete(Found found) {
+        VersionedReader fields = found.required(0);
         String reader = fields.utf();
         String segment = fields.utf();
         Map<String, KeyRange> ranges =

@@ -25,6 +25,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 
 /**
  * What all members of a reader group agree on. Segments are given by their full names, offsets in bytes. Immutable: {@link
@@ -145,6 +146,27 @@ public record GroupState(
 
     /** A state that is being made. */
     private static final class Draft {
+        /** What each type of record does, but for those that replace the whole state. */
+        private static final Map<Class<?>, BiConsumer<Draft, GroupRecord>> EFFECTS = Map.ofEntries(
+                on(AddReader.class, Draft::addReader),
+                on(RemoveReader.class, Draft::removeReader),
+                on(ReleaseSegment.class, Draft::releaseSegment),
+                on(AcquireSegment.class, Draft::acquireSegment),
+                on(UpdateDistance.class, Draft::updateDistance),
+                on(CompleteSegment.class, Draft::completeSegment),
+                on(SetUpdating.class, (draft, set) -> draft.updating = set.updating()),
+                on(PassCheckpoint.class, Draft::passCheckpoint),
+                on(CreateCheckpoint.class, Draft::createCheckpoint),
+                on(
+                        ClearCheckpointsBefore.class,
+                        (draft, clear) -> draft.checkpoints = draft.checkpoints.clearBefore(clear.checkpoint())),
+                on(
+                        SetPublished.class,
+                        (draft, set) -> draft.checkpoints = draft.checkpoints.published(set.published())),
+                on(
+                        RemoveOutstandingCheckpoints.class,
+                        (draft, remove) -> draft.checkpoints = draft.checkpoints.removeOutstanding()));
+
         private final GroupConfig config;
         private final SortedMap<String, Long> distances = new TreeMap<>();
         private final SortedMap<String, SortedMap<String, Long>> assigned = new TreeMap<>();
@@ -178,38 +200,17 @@ public record GroupState(
                     config, distances, assigned, unassigned, future, ends, lastRead, ranges, checkpoints, updating);
         }
 
-        void apply(GroupRecord change) {
-            if (change instanceof AddReader add) {
-                addReader(add);
-            } else if (change instanceof RemoveReader remove) {
-                removeReader(remove);
-            } else if (change instanceof ReleaseSegment release) {
-                releaseSegment(release);
-            } else if (change instanceof AcquireSegment acquire) {
-                acquireSegment(acquire);
-            } else if (change instanceof UpdateDistance update) {
-                updateDistance(update);
-            } else if (change instanceof CompleteSegment complete) {
-                completeSegment(complete);
-            } else if (change instanceof SetUpdating set) {
-                updating = set.updating();
-            } else {
-                checkpoint(change);
-            }
+        private static <R extends GroupRecord> Map.Entry<Class<?>, BiConsumer<Draft, GroupRecord>> on(
+                Class<R> type, BiConsumer<Draft, R> effect) {
+            return Map.entry(type, (draft, change) -> effect.accept(draft, type.cast(change)));
         }
 
-        private void checkpoint(GroupRecord change) {
-            if (change instanceof PassCheckpoint pass) {
-                passCheckpoint(pass);
-            } else if (change instanceof CreateCheckpoint create) {
-                checkpoints = checkpoints.create(create.checkpoint(), new TreeSet<>(assigned.keySet()), unassigned);
-            } else if (change instanceof ClearCheckpointsBefore clear) {
-                checkpoints = checkpoints.clearBefore(clear.checkpoint());
-            } else if (change instanceof SetPublished set) {
-                checkpoints = checkpoints.published(set.published());
-            } else if (change instanceof RemoveOutstandingCheckpoints) {
-                checkpoints = checkpoints.removeOutstanding();
+        void apply(GroupRecord change) {
+            BiConsumer<Draft, GroupRecord> effect = EFFECTS.get(change.getClass());
+            if (effect == null) {
+                throw new IllegalStateException("nobody has said what " + change.getClass() + " does");
             }
+            effect.accept(this, change);
         }
 
         private void addReader(AddReader add) {
@@ -295,6 +296,10 @@ public record GroupState(
                 }
             });
             future.values().removeIf(left -> left.isEmpty());
+        }
+
+        private void createCheckpoint(CreateCheckpoint create) {
+            checkpoints = checkpoints.create(create.checkpoint(), new TreeSet<>(assigned.keySet()), unassigned);
         }
 
         private void passCheckpoint(PassCheckpoint pass) {
