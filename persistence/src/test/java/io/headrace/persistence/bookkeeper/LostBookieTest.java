@@ -9,15 +9,10 @@ import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.PartitionLog;
 import io.headrace.persistence.ensemble.BookieMember;
 import io.headrace.persistence.ensemble.TestEnsemble;
-import io.headrace.persistence.ensemble.ZooKeeperMember;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import io.headrace.persistence.ensemble.TestZooKeeper;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.Map;
-import java.util.Optional;
 import org.apache.bookkeeper.client.BookKeeperAdmin;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -28,8 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Bookies end for good, one after the other. */
 @Timeout(180)
 final class LostBookieTest {
-    private static final InetAddress HOST = InetAddress.getLoopbackAddress();
-
     /** In several ledgers, the last of which is still written to. */
     private static final int FRAMES = 55;
 
@@ -39,18 +32,17 @@ final class LostBookieTest {
     /** Those that are there, the oldest first. */
     private final Deque<BookieMember> bookies = new ArrayDeque<>();
 
-    private String zooKeeper = "";
+    private TestZooKeeper zooKeeper;
 
     @BeforeEach
-    void startZooKeeper() throws Exception {
-        int port = freePort();
-        ZooKeeperMember.start(directory.resolve("zookeeper"), HOST, port, 1, Map.of(), Optional.empty(), reason -> {});
-        zooKeeper = HOST.getHostAddress() + ":" + port;
+    void startZooKeeper() throws InterruptedException {
+        zooKeeper = TestZooKeeper.start(directory.resolve("zookeeper"));
     }
 
     @AfterEach
-    void endBookies() {
+    void endServers() {
         bookies.forEach(BookieMember::close);
+        zooKeeper.close();
     }
 
     @Test
@@ -58,7 +50,8 @@ final class LostBookieTest {
         startBookie("first");
         String lost = onlyBookie();
         startBookie("second");
-        LogOptions options = LogOptions.of(zooKeeper).withQuorums(2, 2, 2).withRollBytes(10_000);
+        LogOptions options =
+                LogOptions.of(zooKeeper.connectString()).withQuorums(2, 2, 2).withRollBytes(10_000);
         try (BookKeeperLogStore store = BookKeeperLogStore.connect(options);
                 TestLog logs = new TestLog("test")) {
             PartitionLog log = logs.open(store);
@@ -84,7 +77,7 @@ final class LostBookieTest {
     void aLogCanBeWrittenToWhenThereIsABookie() throws Exception {
         startBookie("first");
         bookies.remove().close();
-        LogOptions options = LogOptions.of(zooKeeper);
+        LogOptions options = LogOptions.of(zooKeeper.connectString());
         try (BookKeeperLogStore store = BookKeeperLogStore.connect(options)) {
             assertThat(isWritable(store)).isFalse();
             startBookie("second");
@@ -96,7 +89,7 @@ final class LostBookieTest {
     }
 
     private String onlyBookie() throws Exception {
-        BookKeeperAdmin admin = new BookKeeperAdmin(zooKeeper);
+        BookKeeperAdmin admin = new BookKeeperAdmin(zooKeeper.connectString());
         try {
             return Iterables.getOnlyElement(admin.getAllBookies()).toString();
         } finally {
@@ -115,12 +108,6 @@ final class LostBookieTest {
     }
 
     private void startBookie(String name) throws Exception {
-        bookies.add(TestEnsemble.startBookie(directory.resolve(name), zooKeeper));
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, HOST)) {
-            return socket.getLocalPort();
-        }
+        bookies.add(TestEnsemble.startBookie(directory.resolve(name), zooKeeper.connectString()));
     }
 }

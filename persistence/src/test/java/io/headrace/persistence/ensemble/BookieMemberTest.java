@@ -86,7 +86,7 @@ final class BookieMemberTest {
 
     @Test
     void listensOnItsAddressOnly() throws Exception {
-        int port = freePort();
+        int port = new TestPorts().next();
         try (BookieMember bookie = start(directory.resolve("listening"), port)) {
             assertThat(bookie).isNotNull();
             assertThatCode(() -> connect(address(1), port)).doesNotThrowAnyException();
@@ -178,12 +178,6 @@ final class BookieMemberTest {
     private static void connect(InetAddress address, int port) throws IOException {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(address, port), CONNECT_MILLIS);
-        }
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, address(1))) {
-            return socket.getLocalPort();
         }
     }
 }

@@ -34,7 +34,7 @@ final class ZooKeeperMemberTest {
         writeHistory(directory);
         Path files = directory.resolve("version-2");
         assertThat(files).isDirectoryContaining("glob:**/snapshot.1").isDirectoryContaining("glob:**/log.1");
-        int port = freePort();
+        int port = new TestPorts().next();
         ZooKeeperMember.start(
                 directory, InetAddress.getLoopbackAddress(), port, 1, Map.of(), Optional.empty(), reason -> {});
         while (Files.exists(files.resolve("snapshot.1")) || Files.exists(files.resolve("log.1"))) {
@@ -74,11 +74,5 @@ final class ZooKeeperMemberTest {
             files.save(tree, new ConcurrentHashMap<>(), true);
         }
         files.close();
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceClient;
+import io.headrace.persistence.ensemble.TestPorts;
 import io.headrace.server.ServerProcess;
 import io.headrace.server.cluster.Link.Line;
 import io.headrace.server.cluster.Party.Kind;
@@ -49,7 +50,7 @@ final class TestCluster implements AutoCloseable {
     private final Path directory;
     private final Network network;
     private final List<String> settingsOfNodes;
-    private final Ports ports = new Ports();
+    private final TestPorts ports = new TestPorts();
     private final Map<Party, List<Integer>> portsOf;
     private @Nullable ClusterAdmin admin;
     private final Map<Party, ServerProcess> processes = new TreeMap<>((one, other) -> one.index() - other.index());

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.server.cluster;
+package io.headrace.persistence.ensemble;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -8,17 +8,17 @@ import java.net.ServerSocket;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Ports that stay free while a process is down. The system gives ports to connections from 32768 on; these are below, so that
- * none is taken before it is used again.
+ * Ports that stay free until a server listens there, and while it is down. The system gives out ports from 32768 on;
+ * these are below.
  */
-final class Ports {
+public final class TestPorts {
     private static final int FIRST = 12_000;
     private static final int END = 32_000;
 
     private int next = ThreadLocalRandom.current().nextInt(FIRST, END);
 
     /** A port that nobody uses, another one each time. */
-    int next() {
+    public int next() {
         for (int tried = FIRST; tried < END; tried++) {
             next = next + 1 < END ? next + 1 : FIRST;
             if (isFree(next)) {
