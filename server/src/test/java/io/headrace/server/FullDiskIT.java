@@ -87,6 +87,33 @@ final class FullDiskIT {
         assertNothingLost();
     }
 
+    @Test
+    void dataStaysInTheJournalUntilThatHasATenthOfTheDisk() throws Exception {
+        long tenth = Files.getFileStore(disk.path()).getTotalSpace() / 10;
+        assertThat(storage().getLong("staysInLogBytes")).isEqualTo(tenth);
+        server.kill();
+        disk.resize(LARGEST);
+        startServer();
+        // More than is moved at once to a storage elsewhere, and far less than the journal may have now.
+        try (PersistentWriter deleted = new PersistentWriter(() -> addresses.store(), 0, 0, 64 << 10, 5);
+                StoreClient client = new StoreClient(addresses.store())) {
+            eventually(() -> storage().getLong("logBytes") > tenth);
+            deleted.stop();
+            deleted.join();
+            assertThat(storage().getInteger("chunks")).isZero();
+            assertThat(storage().getLong("waitingBytes")).isZero();
+            deleted.delete(client);
+        }
+        eventually(() -> storage().getLong("logBytes") == 0);
+        assertThat(storage().getInteger("chunks")).isZero();
+
+        server.kill();
+        startServer("--journal-mib", "32");
+        writers.add(new PersistentWriter(() -> addresses.store(), 1));
+        eventually(() -> storage().getInteger("chunks") > 0);
+        assertNothingLost();
+    }
+
     /** The journal never has its size here, and what is not deleted is in its oldest file. */
     @Test
     void whatIsDeletedInTheJournalBecomesFree() throws Exception {
@@ -181,12 +208,20 @@ final class FullDiskIT {
         }
     }
 
-    private boolean writersWait() throws Exception {
+    private HttpResponse<String> health() throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + addresses.http() + "/health"))
                 .timeout(Duration.ofSeconds(30))
                 .build();
+        return http.send(request, HttpResponse.BodyHandlers.ofString());
+    }
+
+    private JsonObject storage() throws Exception {
+        return new JsonObject(health().body()).getJsonObject("longTermStorage");
+    }
+
+    private boolean writersWait() throws Exception {
         try {
-            HttpResponse<String> health = http.send(request, HttpResponse.BodyHandlers.ofString());
+            HttpResponse<String> health = health();
             boolean wait = new JsonObject(health.body()).getJsonObject("disk").getBoolean("writersWait");
             assertThat(wait && health.statusCode() != 503).isFalse();
             return wait;

@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** A file system of a given size, in memory or in a file. Mounting takes root; without, the test is skipped. */
 final class SmallDisk implements AutoCloseable {
@@ -15,8 +17,12 @@ final class SmallDisk implements AutoCloseable {
 
     private final Path path;
 
-    private SmallDisk(Path path) {
+    /** The file that has the file system; null if that is in memory. */
+    private final @Nullable Path image;
+
+    private SmallDisk(Path path, @Nullable Path image) {
         this.path = path;
+        this.image = image;
     }
 
     static SmallDisk mount(Path path, int mebibytes) throws IOException {
@@ -24,19 +30,39 @@ final class SmallDisk implements AutoCloseable {
         assumeTrue(
                 run("mount", "-t", "tmpfs", "-o", "size=" + mebibytes + "m", "tmpfs", path.toString()),
                 "this user may not mount");
-        return new SmallDisk(path);
+        return new SmallDisk(path, null);
     }
 
     /** Mounts an ext2 in a file: it cannot allocate blocks ahead, and can be {@link #freeze frozen}. */
     static SmallDisk mountExt2(Path path, int mebibytes) throws IOException {
+        return mountImage(path, path.resolveSibling(path.getFileName() + ".ext2"), mebibytes, "ext2");
+    }
+
+    /** Mounts an ext4 that is thinly provisioned: its disk takes blocks from {@code pool}, and fails when that is full. */
+    static SmallDisk mountThin(Path path, SmallDisk pool, int mebibytes) throws IOException {
+        return mountImage(path, pool.path.resolve("image"), mebibytes, "ext4");
+    }
+
+    private static SmallDisk mountImage(Path path, Path image, int mebibytes, String type) throws IOException {
         Files.createDirectories(path);
-        Path file = path.resolveSibling(path.getFileName() + ".ext2");
         assumeTrue(
-                run("truncate", "-s", mebibytes + "M", file.toString())
-                        && run("mkfs.ext2", "-q", "-F", file.toString())
-                        && run("mount", "-o", "loop", file.toString(), path.toString()),
-                "this user may not mount, or there is no ext2");
-        return new SmallDisk(path);
+                run("truncate", "-s", mebibytes + "M", image.toString())
+                        && run("mkfs." + type, "-q", "-F", image.toString())
+                        && run("mount", "-o", "loop", image.toString(), path.toString()),
+                "this user may not mount, or there is no " + type);
+        return new SmallDisk(path, image);
+    }
+
+    /** Does what a restart of the machine does: the system forgets what it has in memory, and the file system is repaired. */
+    void mountAgain() throws IOException {
+        String file = Objects.requireNonNull(image).toString();
+        if (!run("umount", path.toString())) {
+            throw new IOException("cannot unmount " + path);
+        }
+        run("e2fsck", "-y", file); // ends with 1 if it has repaired something
+        if (!run("mount", "-o", "loop", file, path.toString())) {
+            throw new IOException("cannot mount " + file + " again");
+        }
     }
 
     /** From now on no write returns, until {@link #thaw}. */

@@ -16,10 +16,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A disk that takes a write and does not return, on a file system that cannot allocate blocks ahead. */
+/** Real file systems on disks that do not answer, or fail. */
 @Timeout(300)
-final class FrozenDiskIT {
+final class FaultyDiskIT {
     private static final int MEBIBYTES = 2_048;
+    private static final int POOL_MEBIBYTES = 256;
     private static final int MORE_EVENTS = 40;
 
     @TempDir
@@ -27,8 +28,9 @@ final class FrozenDiskIT {
 
     private final HttpClient http = HttpClient.newHttpClient();
 
+    /** On a file system that cannot allocate blocks ahead. */
     @Test
-    void theServerSaysSoServesReadersAndGoesOnAfterwards() throws Exception {
+    void whileNoWriteReturnsTheServerSaysSoAndServesReaders() throws Exception {
         try (SmallDisk disk = SmallDisk.mountExt2(temporary.resolve("disk"), MEBIBYTES)) {
             Path data = disk.path().resolve("data");
             try (ServerProcess server = ServerProcess.standalone(temporary, data)) {
@@ -60,6 +62,32 @@ final class FrozenDiskIT {
                                     new StoreClient(next.awaitReady().store())) {
                         writer.assertStored(reader);
                     }
+                }
+            }
+        }
+    }
+
+    /** Writes go to the system's memory and succeed. What has not reached the disk is gone when that is mounted again. */
+    @Test
+    void aFailedSyncEndsTheProcessAndNothingAcknowledgedIsLost() throws Exception {
+        try (SmallDisk pool = SmallDisk.mount(temporary.resolve("pool"), POOL_MEBIBYTES);
+                SmallDisk disk = SmallDisk.mountThin(temporary.resolve("disk"), pool, MEBIBYTES)) {
+            Path data = disk.path().resolve("data");
+            try (ServerProcess server = ServerProcess.standalone(temporary, data);
+                    PersistentWriter writer = new PersistentWriter(server.awaitReady()::store, 0)) {
+                awaitMore(writer);
+                pool.fill(pool.path().resolve("filler"));
+                assertThat(server.awaitEnd()).as(server.toString()).isEqualTo(FatalErrors.EXIT_CODE);
+                assertThat(server.errorLines())
+                        .anyMatch(line -> line.contains("SyncFailedException") && line.contains("the process ends"));
+                writer.stop();
+                writer.join();
+
+                pool.resize(2 * POOL_MEBIBYTES);
+                disk.mountAgain();
+                try (ServerProcess next = ServerProcess.standalone(temporary, data);
+                        StoreClient reader = new StoreClient(next.awaitReady().store())) {
+                    writer.assertStored(reader);
                 }
             }
         }
