@@ -30,6 +30,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
@@ -44,14 +45,16 @@ class AutoScaleTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
     private static final int KEYS = 16;
 
-    private static @Nullable HeadraceProcess server;
+    private static @Nullable Server server;
 
     private Client client;
 
     @BeforeAll
     static void start() {
         assumeThat(Server.isHeadrace()).as("the server has a pace").isTrue();
-        server = Server.startHeadrace("auto-scale", "--scaling-pace", PACE);
+        server = Server.isCluster()
+                ? Server.startLocalCluster("auto-scale", "--scaling-pace", PACE)
+                : Server.startHeadrace("auto-scale", "--scaling-pace", PACE);
     }
 
     @AfterAll
@@ -91,7 +94,9 @@ class AutoScaleTest {
 
     /** What the server says about the scaling of a stream. */
     private String explanation(String stream) {
-        return Objects.requireNonNull(server).scaling(client.scope(), stream);
+        return server instanceof HeadraceProcess single
+                ? single.scaling(client.scope(), stream)
+                : "a cluster is not asked";
     }
 
     private void await(String stream, BooleanSupplier condition) throws InterruptedException {
@@ -180,6 +185,7 @@ class AutoScaleTest {
         transaction.commit();
     }
 
+    @Tag(Server.CLUSTER)
     @Case("AUT-04")
     @Execution(ExecutionMode.CONCURRENT)
     void readersSeeEachEventOnce() throws Exception {

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 
 @DisplayName("Checks that the client makes itself")
 class ClientCheckTest {
@@ -61,6 +62,7 @@ class ClientCheckTest {
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
+    @Tag(Server.CLUSTER)
     @Case("CLI-06")
     void configurationsThatDifferInTags(Client client) {
         StreamConfiguration plain = Client.fixed(1);

@@ -43,6 +43,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 
 @DisplayName("Connections, discovery and failures")
 class ConnectionTest {
@@ -205,6 +206,7 @@ class ConnectionTest {
         assertThat(pool.getActiveChannels()).isEmpty();
     }
 
+    @Tag(Server.CLUSTER)
     @Case("CON-11")
     void repeatedCalls(Client client) {
         client.stream("a", 1);

@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 
 @DisplayName("Load: many, large and interrupted writes")
 class LoadTest {
@@ -94,6 +95,7 @@ class LoadTest {
         }
     }
 
+    @Tag(Server.CLUSTER)
     @Case({"WR-02", "RGP-11", "HVY-03"})
     void fourWritersAndThreeReaders(Client client) throws Exception {
         int keys = 40;

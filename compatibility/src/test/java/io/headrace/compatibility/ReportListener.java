@@ -134,7 +134,7 @@ public final class ReportListener implements TestExecutionListener {
     private String renderCluster() {
         StringBuilder cases = new StringBuilder(ON_A_CLUSTER).append("""
 
-                Some of these tests, from all subjects that a cluster can differ in, are run once more against the cluster that \
+                Some of these tests, from each family of cases, are run once more against the cluster that \
                 `headrace cluster start` runs.
 
                 | case | behaviour | outcome |

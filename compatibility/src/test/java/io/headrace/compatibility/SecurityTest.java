@@ -76,6 +76,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestMethodOrder;
 
 @DisplayName("Security")
@@ -227,6 +228,7 @@ class SecurityTest {
                 .isTrue();
     }
 
+    @Tag(Server.CLUSTER)
     @Case({"SEC-17"})
     void credentialsAreIgnoredWhereNobodyAsks(Client open) {
         ClientConfig config = ClientConfig.builder()

@@ -47,6 +47,7 @@ final class LocalCluster {
             Settings.SECURITY,
             Settings.RETENTION_PERIOD,
             Settings.WATERMARK_PERIOD,
+            Settings.SCALING_PACE,
             Settings.LOG_LEVEL,
             Settings.LOG_FORMAT);
 
@@ -157,6 +158,8 @@ final class LocalCluster {
                 settings.text(Settings.RETENTION_PERIOD),
                 "--watermark-period",
                 settings.text(Settings.WATERMARK_PERIOD),
+                "--scaling-pace",
+                settings.text(Settings.SCALING_PACE),
                 "--controller-port",
                 port(settings.get(Settings.CONTROLLER_PORT), index),
                 "--store-port",
