@@ -25,7 +25,9 @@
  * header  "HRJF" | u32 CRC32C of all that follows | u64 identity | i64 file | i64 file before, or 0 | i64 its end
  * entry   "HRJE" | u32 CRC32C of all that follows, with the frame | u64 tag | i64 synced | i64 epoch | i64 frame number
  *         u32 length of the frame | u8 length of the partition's name | name | frame
- * index   an entry without a name, behind the last frame of a complete file: where the frames of each partition are
+ * index   an entry without a name, behind the last frame of a complete file, with runs in place of a frame
+ * run     u8 length of the partition's name | name | i64 number of the first frame | u32 frames that follow each other
+ *         for each of them: u32 where its entry begins, in units of 512 bytes | u32 its length
  * </pre>
  *
  * <p>{@code file} is the number that the file is named after. {@code tag} is that number XOR the identity: it tells an entry
