@@ -26,7 +26,7 @@ public final class Metrics implements MultiCollector, AutoCloseable {
 
     private final List<Source> sources = new CopyOnWriteArrayList<>();
 
-    /** Made by the first scrape: that would be a tenth of a server's start. */
+    /** Made when it is first needed: that would be a tenth of a server's start. */
     private @Nullable Registry registry;
 
     private boolean closed;
@@ -75,6 +75,11 @@ public final class Metrics implements MultiCollector, AutoCloseable {
     /** All numbers of this moment, in the text format of Prometheus. Blocks for some milliseconds, longer the first time. */
     public String text() {
         return registry().meters.scrape();
+    }
+
+    /** Begins to count garbage collections, as the first scrape would. Blocks. */
+    public void observeJvm() {
+        var unused = registry();
     }
 
     private synchronized Registry registry() {

@@ -45,6 +45,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 
 /** Opens the ports of a server, and sees that they are closed when it ends. */
@@ -60,6 +61,9 @@ public final class Faces {
      * Back-pressure: bytes of unanswered requests, over all connections to the segment store, beyond which none is read.
      */
     private static final long REQUEST_BYTES = 128L << 20;
+
+    /** When the JVM's metrics begin: after the start, and the clients that have waited for it. */
+    private static final long OBSERVE_JVM_MILLIS = 10_000;
 
     private final Settings settings;
     private final Exposure exposure;
@@ -190,6 +194,10 @@ public final class Faces {
     int http(Vertx vertx, Supplier<HealthServer.Report> report, Metrics metrics, Routes more)
             throws InterruptedException {
         started.add("metrics", metrics, Metrics::close);
+        // Also if nobody scrapes: a debug bundle tells of the garbage collections before it.
+        vertx.setTimer(OBSERVE_JVM_MILLIS, timer -> {
+            var unused = vertx.executeBlocking(Executors.callable(metrics::observeJvm));
+        });
         HttpCounters answers = new HttpCounters();
         metrics.add(answers::addTo);
         security.audit().ifPresent(log -> metrics.add(to -> to.add(Metric.AUDIT_DROPPED, log.dropped())));

@@ -38,7 +38,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -81,12 +80,8 @@ public final class Standalone {
                 DataDirectory::close);
         PartitionCounts counts = PartitionCounts.readOrCreate(data.path(), settings);
         LocalJournal journal = started.add("journal", LocalJournal.open(data.path(), settings), LocalJournal::close);
-        // On another processor, while this one sets up Netty and Vert.x.
         Path rows = data.path().resolve("rows");
-        CompletableFuture<Void> preloaded = CompletableFuture.runAsync(() -> {
-            RocksCheckpointStore.loadLibrary(rows);
-            ControlVerticle.preload();
-        });
+        Thread preload = started.add("preload", preload(rows), Thread::join);
         ChunkStorage chunks = started.add(
                 "chunks",
                 ChunkStorages.open(data.path().resolve(LocalJournal.CHECKPOINTS).toUri()),
@@ -107,7 +102,7 @@ public final class Standalone {
                 .sum());
         DiskSpace disk = journal.disk();
         Vertx vertx = started.add("event loops", vertx(ports), v -> Await.result("ending", v.close(), END_LIMIT));
-        preloaded.join();
+        preload.join();
         RocksCheckpointStore checkpoints = started.add(
                 "rows", new RocksCheckpointStore(rows, chunks, RocksOptions.DEFAULT), RocksCheckpointStore::close);
 
@@ -165,6 +160,22 @@ public final class Standalone {
                 security.ready());
         own.check(vertx);
         return addresses;
+    }
+
+    /**
+     * Loads what is needed later on another processor, while this one sets up Netty and Vert.x. Whatever fails there fails again where
+     * it is needed, and is reported then.
+     */
+    private static Thread preload(Path rows) {
+        Thread thread = new Thread(
+                () -> {
+                    RocksCheckpointStore.loadLibrary(rows);
+                    ControlVerticle.preload();
+                },
+                "preload");
+        thread.setUncaughtExceptionHandler((ended, cause) -> LOG.debug("the preload failed", cause));
+        thread.start();
+        return thread;
     }
 
     private static void diskChanged(WireNode node, boolean isShort, DiskSpace disk) {
