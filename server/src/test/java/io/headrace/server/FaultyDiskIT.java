@@ -78,8 +78,9 @@ final class FaultyDiskIT {
                 awaitMore(writer);
                 pool.fill(pool.path().resolve("filler"));
                 assertThat(server.awaitEnd()).as(server.toString()).isEqualTo(FatalErrors.EXIT_CODE);
+                // Seldom the file system's own journal meets the failure first, and then it refuses writes.
                 assertThat(server.errorLines())
-                        .anyMatch(line -> line.contains("SyncFailedException") && line.contains("the process ends"));
+                        .anyMatch(line -> line.matches(".*(SyncFailedException|Read-only).*the process ends.*"));
                 writer.stop();
                 writer.join();
 

@@ -108,7 +108,7 @@ final class FullDiskIT {
         assertThat(storage().getInteger("chunks")).isZero();
 
         server.kill();
-        startServer("--journal-mib", "32");
+        startServer("--journal-mib", "64");
         writers.add(new PersistentWriter(() -> addresses.store(), 1));
         eventually(() -> storage().getInteger("chunks") > 0);
         assertNothingLost();
