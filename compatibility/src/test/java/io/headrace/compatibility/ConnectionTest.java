@@ -27,6 +27,7 @@ import io.pravega.client.stream.StreamCut;
 import io.pravega.client.stream.Transaction;
 import io.pravega.client.stream.impl.ClientFactoryImpl;
 import io.pravega.common.util.RetriesExhaustedException;
+import io.pravega.shared.security.auth.DefaultCredentials;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -232,6 +233,18 @@ class ConnectionTest {
         assertThat(controller.deleteStream(client.scope(), "a").join()).isNotNull();
         assertThat(deleted.join()).isNotNull();
         assertThat(controller.checkStreamExists(client.scope(), "a").join()).isFalse();
+    }
+
+    @Tag(Server.CLUSTER)
+    @Case("SEC-17")
+    void credentialsAreIgnoredWhereNobodyAsks(Client client) {
+        ClientConfig config = ClientConfig.builder()
+                .controllerURI(client.uri())
+                .credentials(new DefaultCredentials("a", "b"))
+                .build();
+        try (StreamManager streams = StreamManager.create(config)) {
+            assertThat(streams.createScope(client.scope())).isTrue();
+        }
     }
 
     /** A frame without flags, about the connection as a whole. */

@@ -135,7 +135,8 @@ public final class ReportListener implements TestExecutionListener {
         StringBuilder cases = new StringBuilder(ON_A_CLUSTER).append("""
 
                 Some of these tests, from each family of cases, are run once more against the cluster that \
-                `headrace cluster start` runs.
+                `headrace cluster start` runs. That one asks for no credentials: `SecuredClusterIT` and `docker/test` have clusters \
+                that do.
 
                 | case | behaviour | outcome |
                 |---|---|---|

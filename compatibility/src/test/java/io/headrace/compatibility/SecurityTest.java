@@ -76,7 +76,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestMethodOrder;
 
 @DisplayName("Security")
@@ -226,18 +225,6 @@ class SecurityTest {
                         .streams()
                         .createScope(named("x")))
                 .isTrue();
-    }
-
-    @Tag(Server.CLUSTER)
-    @Case({"SEC-17"})
-    void credentialsAreIgnoredWhereNobodyAsks(Client open) {
-        ClientConfig config = ClientConfig.builder()
-                .controllerURI(open.uri())
-                .credentials(new DefaultCredentials("a", "b"))
-                .build();
-        try (StreamManager streams = StreamManager.create(config)) {
-            assertThat(streams.createScope(named("x"))).isTrue();
-        }
     }
 
     @Case({"LST-07", "SEC-23", "SEC-24", "SEC-37"})
