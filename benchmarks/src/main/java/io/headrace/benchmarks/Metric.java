@@ -5,6 +5,7 @@ import java.util.Locale;
 
 /** The numbers of one run, in the order of the page that shows them. */
 enum Metric {
+    STEAL("processor time that the host of the machine gave to others (steal time)", "%", 0),
     START("start with an empty directory, until it says that it is ready", "s", 1),
     RESTART("kill -9 under a writer, and start: until the next acknowledgement", "s", 1),
     LATE_RESTART("the same after all that is measured below", "s", 1),
