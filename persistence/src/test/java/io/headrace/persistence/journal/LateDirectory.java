@@ -58,9 +58,12 @@ final class LateDirectory implements JournalDirectory {
             if (untilHeld < Long.MAX_VALUE) {
                 untilHeld--;
             }
-            while (untilHeld < 0 && !gone) {
+            if (untilHeld < 0) {
+                // Not in the loop: two held threads would wake each other for ever, and keep the monitor from a third.
                 held = true;
                 notifyAll();
+            }
+            while (untilHeld < 0 && !gone) {
                 wait();
             }
             held = false;
