@@ -95,11 +95,9 @@ final class MirrorPlaces extends CommonOptions {
 
     private ServerContext server(String text) {
         Contexts contexts = Contexts.of(console());
-        if (text.indexOf(':') >= 0) {
-            return contexts.resolve(text, null, null, Identity.NONE);
-        }
-        // The login in the environment is for one of two servers at best, so that of a context comes first.
-        return contexts.resolve(null, null, text, contexts.get(text).identity());
+        return text.indexOf(':') >= 0
+                ? contexts.resolve(text, null, null, Identity.NONE)
+                : contexts.resolveOneOfTwo(text);
     }
 
     /** The same for the same controllers, however they are written. */

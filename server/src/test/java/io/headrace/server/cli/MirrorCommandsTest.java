@@ -95,6 +95,17 @@ final class MirrorCommandsTest extends CommandTest {
         assertThat(read(stream, there())).containsExactly(numbers(0, 10));
     }
 
+    /** That login is for some server, perhaps for the other end. Had it been used, its password file would have been missed. */
+    @Test
+    void aContextWithoutALoginDoesNotGetThatOfTheEnvironment() {
+        stream("numbers", 1, numbers(0, 10));
+        ok("context add open --controller " + server.controller().getAuthority());
+        environment.put("HEADRACE_USER", "admin");
+        environment.put("HEADRACE_PASSWORD_FILE", data.resolve("missing").toString());
+        assertThat(ok("mirror" + places("open", backup("open"))).out()).contains("has all of " + scope);
+        assertThat(fails("mirror" + places(here(), backup("open")))).contains("password file");
+    }
+
     @Test
     void followsWhatIsMadeAnew() {
         String stream = stream("numbers", 1, numbers(0, 10));

@@ -65,6 +65,20 @@ public final class Contexts {
                 identity.or(Identity.of(environment)).or(base.identity()));
     }
 
+    /**
+     * A context for a command that talks to two servers. The login in the environment is for one of them at best, so it only completes
+     * that of a context which names the same user.
+     *
+     * @throws CommandException if there is none of that name
+     */
+    public ServerContext resolveOneOfTwo(String name) {
+        ServerContext context = get(name);
+        Identity own = context.identity();
+        Identity usual = Identity.of(environment);
+        Identity completed = own.or(own.namesSomebody() ? usual : new Identity("", "", "", usual.trust()));
+        return new ServerContext(name, context.controllers(), context.http(), completed);
+    }
+
     private ServerContext base(@Nullable String controllers, @Nullable String context) {
         if (controllers != null) {
             return new ServerContext("", controllers, "", Identity.NONE);

@@ -54,7 +54,7 @@ public record Identity(String user, String passwordFile, String certificate, Str
                 or(trust, defaults.trust));
     }
 
-    private boolean namesSomebody() {
+    boolean namesSomebody() {
         return !user.isEmpty() || !certificate.isEmpty();
     }
 
