@@ -214,6 +214,30 @@ class TieredPartitionTest {
         }
     }
 
+    /** Though it has more data than a segment that moves. Only one that is open until its data is the oldest would move. */
+    @Test
+    void anAbortedTransactionNeverMovesFromALogThatIsNearlyFull() {
+        String transaction = "a/b/busy#transaction.00000000000000000000000000000001";
+        TierOptions options = new TierOptions(true, 64 << 10, 1, 1 << 30, TierLimits.DEFAULT);
+        try (ChunkStorage storage = fileStorage();
+                TieredPartition partition = TieredPartition.inLockstep(storage, options)) {
+            partition.open("a/b/busy");
+            partition.open(transaction);
+            partition.until("the storage is known", () -> partition.status.state() == TierStatus.State.RUNNING);
+            partition.reclaimBelow(1);
+            for (int i = 0; i < 20; i++) {
+                partition.append(transaction, 128 << 10);
+                partition.append("a/b/busy", 64 << 10);
+                partition.until("the other moves", () -> partition.status.logBytes() == partition.length(transaction));
+            }
+            partition.ask(new SegmentCommand.Delete(transaction));
+            partition.reclaimBelow(Long.MAX_VALUE);
+            partition.untilFlushed();
+            assertThat(partition.status.chunks()).isOne();
+            partition.check("a/b/busy", 0);
+        }
+    }
+
     @Test
     void aSegmentThatWantsTinyChunksDoesNotKeepTheLogEither() {
         TierOptions options = new TierOptions(64 << 10, TimeUnit.HOURS.toMillis(1), 1 << 30, TierLimits.DEFAULT);
