@@ -48,7 +48,7 @@ public final class StreamTransactions {
         return resources.loop().single(() -> calls.commitAll(stream, ids, owner, number));
     }
 
-    /** All transactions that have not ended, the oldest first. */
+    /** All transactions that have not ended, the oldest first; none if there is no such stream. */
     public Flowable<OpenTransaction> open() {
         return Page.all(resources.loop(), 0L, after -> calls.open(stream, after));
     }
