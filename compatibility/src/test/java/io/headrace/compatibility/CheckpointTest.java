@@ -225,7 +225,8 @@ class CheckpointTest {
         client.stream("a", 1);
         client.group("g", automatic(client));
         EventStreamReader<String> reader = client.reader("r", "g");
-        nothing(client.reader("idle", "g"));
+        // Once: if that gives it the first checkpoint already, another call would complete this.
+        assertThat(client.reader("idle", "g").readNextEvent(300).getEvent()).isNull();
         awaitCheckpoint(reader);
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(6);
         while (System.nanoTime() < end) {

@@ -374,6 +374,13 @@ final class Client implements AutoCloseable {
         assertThat(read.isCheckpoint()).isFalse();
     }
 
+    /** Asserts that there is no event to read now, in a group whose automatic checkpoints may come at any time. */
+    static void noEvent(EventStreamReader<String> reader) {
+        EventRead<String> read = reader.readNextEvent(300);
+        assertThat((read.isCheckpoint() ? reader.readNextEvent(300) : read).getEvent())
+                .isNull();
+    }
+
     /** Waits for something that a reader takes part in, which it does only while it is asked for events. It gets none. */
     static <T> T whileReading(EventStreamReader<String> reader, CompletableFuture<T> outcome) throws Exception {
         long deadline = System.nanoTime() + PATIENCE.toNanos();

@@ -102,7 +102,7 @@ class GroupTest {
         client.stream("a", 2);
         ReaderGroup group = client.group("g", checkpointing(client));
         EventStreamReader<String> first = client.reader("r1", "g");
-        nothing(first);
+        Client.noEvent(first);
         EventStreamReader<String> second = client.reader("r2", "g");
         assertThat(group.getOnlineReaders()).containsExactlyInAnyOrder("r1", "r2");
         Map<String, Integer> shares = Map.of();

@@ -203,7 +203,7 @@ class ScaleTest {
         assertThat(SegmentIds.scale(client, "a", List.of(0L), 0.0, 0.5, 1.0)).isTrue();
         client.write("a", "5", "6");
         assertThat(next(reader, 4)).containsExactly("3", "4", "5", "6");
-        nothing(reader);
+        Client.noEvent(reader);
     }
 
     private static void scale(Client client, List<Long> sealed, Set<Long> created, double... bounds) {

@@ -279,7 +279,7 @@ class TransactionTest {
         client.checkpointedGroup("g", "a");
         EventStreamReader<String> reader = client.reader("r", "g");
         assertThat(next(reader)).isEqualTo("inside");
-        nothing(reader);
+        Client.noEvent(reader);
     }
 
     /** Pings a transaction of stream {@code a} until that fails; returns how. */

@@ -57,6 +57,11 @@ final class FullDiskIT {
         }
     }
 
+    /** A writer that does not fill the disk before the test can stop it. */
+    private PersistentWriter paced(int number) {
+        return new PersistentWriter(() -> addresses.store(), number, 0, 64 << 10, 5);
+    }
+
     @AfterEach
     void end() throws Exception {
         writers.forEach(PersistentWriter::stop);
@@ -95,7 +100,7 @@ final class FullDiskIT {
         disk.resize(LARGEST);
         startServer();
         // More than is moved at once to a storage elsewhere, and far less than the journal may have now.
-        try (PersistentWriter deleted = new PersistentWriter(() -> addresses.store(), 0, 0, 64 << 10, 5);
+        try (PersistentWriter deleted = paced(0);
                 StoreClient client = new StoreClient(addresses.store())) {
             eventually(() -> storage().getLong("logBytes") > tenth);
             deleted.stop();
@@ -119,7 +124,7 @@ final class FullDiskIT {
     void whatIsDeletedInTheJournalBecomesFree() throws Exception {
         server.kill();
         startServer("--journal-mib", "256");
-        writers.add(new PersistentWriter(() -> addresses.store(), 0));
+        writers.add(paced(0));
         awaitMore();
         writers.get(0).stop();
         try (PersistentWriter deleted = new PersistentWriter(() -> addresses.store(), 1);
@@ -160,9 +165,11 @@ final class FullDiskIT {
 
     @Test
     void aStartOnANearlyFullDiskServesReadersOrSaysWhatItNeeds() throws Exception {
-        startWriters();
-        awaitMore();
-        for (PersistentWriter writer : writers) {
+        // One after the other: else the fast ones may fill the disk before the slowest has written anything.
+        for (int i = 0; i < WRITERS; i++) {
+            PersistentWriter writer = paced(i);
+            writers.add(writer);
+            eventually(() -> writer.acknowledged() > MORE_EVENTS);
             writer.stop();
             writer.join();
         }

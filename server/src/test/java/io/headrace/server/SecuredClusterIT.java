@@ -3,6 +3,7 @@ package io.headrace.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.persistence.ensemble.TestPorts;
 import io.headrace.security.Certificates;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.Future;
@@ -19,8 +20,6 @@ import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -283,18 +282,8 @@ final class SecuredClusterIT {
         }
     }
 
-    private static List<Integer> freePorts(int number) throws Exception {
-        List<ServerSocket> open = new ArrayList<>();
-        try {
-            for (int i = 0; i < number; i++) {
-                open.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-            }
-            return open.stream().map(ServerSocket::getLocalPort).toList();
-        } finally {
-            for (ServerSocket socket : open) {
-                socket.close();
-            }
-        }
+    private static List<Integer> freePorts(int number) {
+        return Stream.generate(new TestPorts()::next).limit(number).toList();
     }
 
     /** Returns when a port has hung up on a stranger who does not encrypt, one without a certificate, and one with a foreign one. */

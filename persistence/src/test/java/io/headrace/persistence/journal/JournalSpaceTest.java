@@ -51,8 +51,9 @@ class JournalSpaceTest {
             // Another truncation, after which nothing is under way any more.
             owner.truncate(busy, 200);
             assertThat(store.bytes()).isLessThanOrEqualTo(BUDGET_BYTES + 2 * FILE_BYTES);
-            assertThat(disk.list().stream().filter(JournalFile::isName)).hasSizeLessThan(12);
+            // First, for files are freed by the thread that reads.
             assertThat(owner.read(quiet, 1)).isEqualTo(bytes(1));
+            assertThat(disk.list().stream().filter(JournalFile::isName)).hasSizeLessThan(12);
             owner.append(quiet, bytes(2));
         }
         try (JournalLogStore store = JournalLogStore.open(disk, OPTIONS, reason -> {})) {
@@ -112,9 +113,11 @@ class JournalSpaceTest {
         try (JournalLogStore store = JournalLogStore.open(disk, OPTIONS, failures::add)) {
             PartitionLog log = owner.open(store, "segments-0");
             owner.append(log, bytes(1));
+            owner.append(log, bytes(2)); // behind it the writer has asked for a descriptor of the new file
+            owner.truncate(log, 1); // drops nothing, but waits until that is written
             disk.failAfter(0);
-            assertThatThrownBy(() -> owner.append(log, bytes(2))).hasCauseInstanceOf(LogException.class);
             assertThatThrownBy(() -> owner.append(log, bytes(3))).hasCauseInstanceOf(LogException.class);
+            assertThatThrownBy(() -> owner.append(log, bytes(4))).hasCauseInstanceOf(LogException.class);
             assertThat(failures).singleElement().asString().contains("the disk has failed");
         }
         disk.crash();

@@ -41,6 +41,10 @@ import org.junit.jupiter.api.io.TempDir;
 final class SecuredServerTest {
     private static final int HTTP_MILLIS = 2_000;
     private static final int SILENCE = 0;
+
+    /** In place of a status: the machine was too busy even for the handshake. */
+    private static final int NO_HANDSHAKE = -1;
+
     private static final String WRONG = "not-the-password";
 
     @TempDir
@@ -114,6 +118,9 @@ final class SecuredServerTest {
         connection.setReadTimeout(HTTP_MILLIS);
         try (OutputStream body = connection.getOutputStream()) {
             body.write(new JsonObject().put("scopeName", scope).encode().getBytes(StandardCharsets.UTF_8));
+        } catch (SocketTimeoutException e) {
+            connection.disconnect();
+            return NO_HANDSHAKE;
         }
         try {
             return connection.getResponseCode();

@@ -115,12 +115,13 @@ final class PreparedTransactionTest extends ClientTest {
                             .blockingAwait())
                     .hasMessageContaining("commitTransactions");
             assertThat(lossy.lost()).isPositive();
-            lossy.heal();
-            UUID again = prepared(stream, "1", "job", 1);
-            assertThat(transactions.commitAll(List.of(again), "job", 1).blockingGet())
-                    .isFalse();
-            transactions.abortAll("job").blockingAwait();
         }
+        UUID again = prepared(stream, "1", "job", 1);
+        assertThat(client.transactions(stream)
+                        .commitAll(List.of(again), "job", 1)
+                        .blockingGet())
+                .isFalse();
+        client.transactions(stream).abortAll("job").blockingAwait();
         await(() -> client.transactions(stream).open().isEmpty().blockingGet());
         assertThat(readAll(stream)).containsExactly("1");
     }

@@ -3,6 +3,7 @@ package io.headrace.server.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.persistence.ensemble.TestPorts;
 import io.headrace.security.Certificates;
 import io.headrace.server.TestServer;
 import io.headrace.server.doctor.Finding.Level;
@@ -180,7 +181,7 @@ final class DoctorTest {
             ListenChecks.run(settings("roles", "gateway", "store-port", port, "controller-port", port), true, findings);
             assertThat(findings.isHealthy()).as(findings.toTable()).isTrue();
         }
-        String free = Integer.toString(freePort());
+        String free = Integer.toString(new TestPorts().next());
         ListenChecks.run(settings("store-port", free, "http-port", free), false, findings);
         found(Level.PROBLEM, "http port", "is another port of this server, too");
     }
@@ -225,8 +226,9 @@ final class DoctorTest {
 
     @Test
     void aServerThatSendsClientsElsewhere() throws Exception {
-        int closed = freePort();
-        int open = freePort();
+        TestPorts ports = new TestPorts();
+        int closed = ports.next();
+        int open = ports.next();
         Endpoint controller = new Endpoint("127.0.0.1", open);
         ClientChecks.run(new Endpoint("127.0.0.1", closed), Optional.empty(), findings);
         found(Level.PROBLEM, "controller", "refused");
@@ -262,12 +264,6 @@ final class DoctorTest {
             }
         } catch (IOException e) {
             // closed: the test has seen enough
-        }
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
         }
     }
 

@@ -4,13 +4,12 @@ package io.headrace.server.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.headrace.persistence.ensemble.TestPorts;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -70,7 +69,7 @@ final class NginxTest extends GatewayTest {
                 .findFirst();
         assumeTrue(program.isPresent(), "nginx is not installed: apt-get install nginx-light");
         while (true) {
-            String address = "127.0.0.1:" + freePort();
+            String address = "127.0.0.1:" + new TestPorts().next();
             Path settings = Files.writeString(
                     directory.resolve("nginx.conf"), """
                     daemon off;
@@ -95,12 +94,6 @@ final class NginxTest extends GatewayTest {
             }
             // Somebody else may have taken the port meanwhile.
             assertThat(nginx.program.toString()).contains("Address already in use");
-        }
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
         }
     }
 

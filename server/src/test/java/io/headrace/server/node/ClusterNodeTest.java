@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.persistence.ensemble.TestEnsemble;
+import io.headrace.persistence.ensemble.TestPorts;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
 import io.headrace.verticles.cluster.ClusterView;
@@ -58,10 +59,7 @@ final class ClusterNodeTest {
     /** Tried one after the other they are free, and the later one would be said to be another program's. */
     @Test
     void portsOfOneNumberAreToldFromThoseOfOtherPrograms(@TempDir Path directory) throws Exception {
-        String port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = Integer.toString(free.getLocalPort());
-        }
+        String port = Integer.toString(new TestPorts().next());
         assertRefused(
                 directory, Map.of("controller-port", port, "bus-port", port), "--bus-port is " + port, "of its own");
     }

@@ -8,6 +8,7 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.persistence.ensemble.TestEnsemble;
+import io.headrace.persistence.ensemble.TestPorts;
 import io.headrace.server.Forwarder;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
@@ -24,8 +25,6 @@ import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -33,7 +32,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +55,7 @@ final class NodesTest {
     @TempDir
     Path directory;
 
+    private final TestPorts ports = new TestPorts();
     private String zooKeeper = "";
 
     /** A node that runs. */
@@ -82,7 +81,7 @@ final class NodesTest {
         }
     }
 
-    private Map<String, String> options(String id) throws IOException {
+    private Map<String, String> options(String id) {
         Map<String, String> options = new HashMap<>(Map.of(
                 "data",
                 directory.resolve(id).toString(),
@@ -96,14 +95,8 @@ final class NodesTest {
                 "1/1/1",
                 "session-timeout",
                 "4s"));
-        List<ServerSocket> sockets = new ArrayList<>();
         for (String listener : LISTENERS) {
-            ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-            sockets.add(socket);
-            options.put(listener + "-port", Integer.toString(socket.getLocalPort()));
-        }
-        for (ServerSocket socket : sockets) {
-            socket.close();
+            options.put(listener + "-port", Integer.toString(ports.next()));
         }
         return options;
     }
