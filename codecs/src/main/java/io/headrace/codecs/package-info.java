@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The formats that Headrace shares with its clients, and nothing else: no I/O, no threads.
+ * What Headrace shares with its clients: formats, and {@linkplain io.headrace.codecs.flow flow control}. No I/O, no threads.
  */
 @NullMarked
 package io.headrace.codecs;

@@ -8,8 +8,8 @@ import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.internal.Errors;
 import io.headrace.client.internal.control.MirrorCalls.Lag;
-import io.headrace.client.internal.loop.Backoff;
 import io.headrace.client.internal.loop.Loop;
+import io.headrace.codecs.flow.Backoff;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.time.Duration;
@@ -38,7 +38,7 @@ final class Follower {
     private final Source source;
     private final StreamMirror mirror;
     private final MirrorListener listener;
-    private final Backoff backoff = new Backoff();
+    private final Backoff backoff = Loop.newBackoff();
     private final List<Waiting> waiting = new ArrayList<>();
     private Duration pause = MIN_PAUSE;
     private boolean hasAll;
@@ -102,7 +102,7 @@ final class Follower {
     }
 
     private void stepped(long began, boolean isAll, @Nullable Mirrored before) {
-        backoff.reset();
+        backoff.succeeded();
         isFailing = false;
         boolean isIdle = Objects.equals(mirror.known(), before);
         hasAll = isAll;
@@ -157,6 +157,6 @@ final class Follower {
         if (!passes || now - failingSinceNanos > PATIENCE.toNanos()) {
             listener.trouble(stream().toString(), String.valueOf(cause.getMessage()));
         }
-        var unused = loop.after(passes ? backoff.next() : TROUBLE, this::next);
+        var unused = loop.after(passes ? backoff.nextWithJitter() : TROUBLE, this::next);
     }
 }

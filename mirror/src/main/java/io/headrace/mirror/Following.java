@@ -4,6 +4,7 @@ package io.headrace.mirror;
 import io.headrace.client.StreamName;
 import io.headrace.client.TableName;
 import io.headrace.client.internal.loop.Loop;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.Names;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -38,7 +39,7 @@ final class Following {
     /** Streams and tables of the target that have nothing to do with this mirror. */
     final Set<Object> foreign = new HashSet<>();
 
-    private final CopyBudget budget = new CopyBudget(BUDGET);
+    private final ByteBudget budget = new ByteBudget(BUDGET);
 
     /** Whether streams that the source seals stay open at the target. */
     private final boolean keepsOpen;

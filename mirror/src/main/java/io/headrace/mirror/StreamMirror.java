@@ -5,8 +5,10 @@ import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.internal.control.MirrorCalls.Epoch;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.wire.EventFrames;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,7 +20,7 @@ final class StreamMirror {
     private final StreamName stream;
     private final Source source;
     private final Target target;
-    private final CopyBudget budget;
+    private final ByteBudget budget;
     private final MirrorListener listener;
     private final boolean keepsOpen;
 
@@ -31,7 +33,7 @@ final class StreamMirror {
             StreamName stream,
             Source source,
             Target target,
-            CopyBudget budget,
+            ByteBudget budget,
             MirrorListener listener,
             boolean keepsOpen) {
         this.keepsOpen = keepsOpen;
@@ -203,9 +205,14 @@ final class StreamMirror {
     }
 
     private Future<Long> copy(Stretch part) {
-        return budget.with(Math.min(part.bytes(), EventFrames.MAX_EVENT), () -> target.append(
-                        stream, part, (from, most) -> source.read(stream, part.segment(), from, most))
-                .onSuccess(end -> listener.copied(end - part.from())));
+        long bytes = Math.min(part.bytes(), EventFrames.MAX_EVENT);
+        Promise<Void> granted = Promise.promise();
+        budget.reserve(bytes, granted::complete);
+        return granted.future()
+                .compose(go ->
+                        target.append(stream, part, (from, most) -> source.read(stream, part.segment(), from, most)))
+                .onSuccess(end -> listener.copied(end - part.from()))
+                .onComplete(over -> budget.release(bytes));
     }
 
     /** What the source has marked, if it is a stream that can have a mark. */

@@ -14,7 +14,7 @@
  *       segment is copied when everything before it is there. What is between two lengths that a segment had arrives as a whole: a
  *       transaction is there or not. Positions of readers come after the data that they refer to; see {@link
  *       io.headrace.mirror.Round}.
- *   <li><b>Memory is bounded</b> by {@link io.headrace.mirror.CopyBudget}, however many streams there are.
+ *   <li><b>Memory is bounded</b> by one {@link io.headrace.codecs.flow.ByteBudget}, however many streams there are.
  * </ul>
  *
  * <p>{@link io.headrace.mirror.Source} and {@link io.headrace.mirror.Target} are the two ends. Everything runs on one event loop,

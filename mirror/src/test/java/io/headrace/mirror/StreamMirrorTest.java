@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.UnavailableException;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.mirror.archive.ArchiveTarget;
 import io.netty.buffer.ByteBuf;
 import io.vertx.core.Future;
@@ -91,7 +92,7 @@ final class StreamMirrorTest {
     }
 
     private static StreamMirror mirror(Target origin, Target target) {
-        return new StreamMirror(STREAM, origin.contents(), target, new CopyBudget(1000), NOBODY, false);
+        return new StreamMirror(STREAM, origin.contents(), target, new ByteBudget(1000), NOBODY, false);
     }
 
     /** What is there is the same at both sides, and no more than what had been there at once at the source. */

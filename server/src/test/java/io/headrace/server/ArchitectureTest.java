@@ -23,6 +23,8 @@ import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import io.headrace.codecs.flow.Backoff;
+import io.headrace.codecs.flow.ByteBudget;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Set;
@@ -181,7 +183,21 @@ final class ArchitectureTest {
             .areAssignableTo(Lock.class)
             .orShould()
             .dependOnClassesThat()
-            .resideInAnyPackage("java.util.concurrent", "java.util.concurrent.locks");
+            .resideInAPackage("java.util.concurrent.locks");
+
+    /** Budgets are shared by threads, so they are not for state machines. */
+    @ArchTest
+    static final ArchRule ENGINE_KNOWS_NO_THREADS = noClasses()
+            .that()
+            .resideInAnyPackage("io.headrace.engine..", "io.headrace.codecs..")
+            .and()
+            .resideOutsideOfPackage("io.headrace.codecs.flow")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("java.util.concurrent")
+            .orShould()
+            .dependOnClassesThat()
+            .areAssignableTo(ByteBudget.class);
 
     @ArchTest
     static final ArchRule ENGINE_NEVER_LOCKS = noMethods()
@@ -212,6 +228,8 @@ final class ArchitectureTest {
             .orShould()
             .callMethod(UUID.class, "randomUUID")
             .orShould()
+            .callMethod(Backoff.class, "nextWithJitter")
+            .orShould()
             .dependOnClassesThat()
             .areAssignableTo(ThreadLocalRandom.class);
 
@@ -224,7 +242,7 @@ final class ArchitectureTest {
                     // Replies on the wire, and from a partition.
                     "SegmentReply TableReply",
                     // What the client and long-term storage need, too; they work without the engine.
-                    "Backoff Callback Done Loop",
+                    "Callback Done Loop",
                     // The field's word for two things: of a reader group, and of a log.
                     "Checkpoint")
             .flatMap(names -> Stream.of(names.split(" ")))

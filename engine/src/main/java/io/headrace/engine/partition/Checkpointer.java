@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.partition;
 
+import io.headrace.codecs.flow.Backoff;
 import io.headrace.engine.log.Callback;
 import io.headrace.engine.log.Checkpoint;
 import io.headrace.engine.log.LogException;

@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams;
 
+import io.headrace.codecs.flow.Backoff;
 import io.headrace.codecs.name.Slots;
 import io.headrace.engine.calls.CallStamp;
 import io.headrace.engine.dispatch.TypeTable;
-import io.headrace.engine.partition.Backoff;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;

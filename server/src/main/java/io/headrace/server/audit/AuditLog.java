@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.audit;
 
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.security.AuditEvent;
 import io.headrace.security.AuditEvent.Kind;
 import io.headrace.security.AuditTrail;
 import io.headrace.security.Principal;
-import io.headrace.verticles.net.ByteBudget;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.server.Version;
 import io.headrace.server.debug.DebugPages;
 import io.headrace.server.metrics.Metrics;
 import io.headrace.verticles.gateway.HttpAnswers;
 import io.headrace.verticles.gateway.data.DataApi;
 import io.headrace.verticles.gateway.data.DataOptions;
-import io.headrace.verticles.net.ByteBudget;
 import io.headrace.verticles.net.Channels;
 import io.headrace.verticles.net.ConnectionLimit;
 import io.headrace.verticles.net.UnsentBytes;

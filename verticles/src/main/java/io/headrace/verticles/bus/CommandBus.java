@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.bus;
 
-import io.headrace.engine.partition.Backoff;
+import io.headrace.codecs.flow.Backoff;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.verticles.cluster.ClusteredVertx;
 import io.headrace.verticles.host.HostedPartition;

@@ -1,12 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.host;
 
+import io.headrace.codecs.flow.Backoff;
 import io.headrace.engine.log.LogException;
-import io.headrace.engine.partition.Backoff;
 import io.headrace.engine.partition.Partition;
 import io.headrace.engine.partition.PartitionListener;
 import io.headrace.engine.partition.ReplyTo;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
@@ -57,7 +56,6 @@ public final class HostedPartition<C, R> {
     private final String name;
     private final VertxLoop loop;
     private final PartitionFactory<C, R> factory;
-    private final HostOptions options;
     private final BiConsumer<String, Throwable> fenced;
     private final WaitingCommands<C, R> waiting;
 
@@ -68,7 +66,7 @@ public final class HostedPartition<C, R> {
     private long recoveryNanos;
     private int attempts;
     private @Nullable Partition<C, R> partition;
-    private int failures;
+    private final Backoff backoff;
 
     HostedPartition(
             String name,
@@ -80,7 +78,7 @@ public final class HostedPartition<C, R> {
         this.name = name;
         this.loop = loop;
         this.factory = factory;
-        this.options = options;
+        this.backoff = new Backoff(options.firstBackOffMillis(), options.maxBackOffMillis());
         this.fenced = fenced;
         this.waiting = new WaitingCommands<>(options.waitingCommands(), options.waitingBytes(), bytesOf);
     }
@@ -241,9 +239,7 @@ public final class HostedPartition<C, R> {
     }
 
     private void retryLater() {
-        long longest = Backoff.millisAfter(failures++, options.firstBackOffMillis(), options.maxBackOffMillis());
-        // Half of the wait is random, so that partitions that failed together do not come back together.
-        long wait = longest / 2 + ThreadLocalRandom.current().nextLong(longest - longest / 2) + 1;
+        long wait = backoff.nextWithJitter().toMillis();
         LOG.info("{} is opened again in {} ms", name, wait);
         loop.executeLater(wait, this::open);
     }
@@ -258,7 +254,7 @@ public final class HostedPartition<C, R> {
             if (isCurrent() && state == State.OPENING) {
                 state = State.SERVING;
                 recoveryNanos = System.nanoTime() - openedNanos;
-                failures = 0;
+                backoff.succeeded();
                 waiting.drain(HostedPartition.this::acceptLate);
             }
         }

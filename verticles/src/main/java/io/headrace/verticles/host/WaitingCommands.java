@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.host;
 
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.engine.partition.ReplyTo;
-import io.headrace.verticles.net.ByteBudget;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.BiConsumer;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.net;
 
+import io.headrace.codecs.flow.ByteBudget;
 import org.slf4j.LoggerFactory;
 
 /** Limits the number of connections of one port. Thread-safe. */

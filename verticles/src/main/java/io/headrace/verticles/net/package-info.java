@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Handling of connections that all faces share: budgets of bytes, limits on the number of connections, eviction of slow
+ * Handling of connections that all faces share: limits on the number of connections, eviction of slow
  * peers, encryption, a log that no peer can fill, and checks whether an address can be reached. Used from any thread,
  * unless a class says otherwise; never blocks.
  *
  * <h2>Why peers cannot exhaust the memory</h2>
  *
- * <p>The data that peers send, or do not take, counts in a {@link io.headrace.verticles.net.ByteBudget}. These are all of
+ * <p>The data that peers send, or do not take, counts in a {@link io.headrace.codecs.flow.ByteBudget}. These are all of
  * them, so the sum of their limits is what peers can make a process hold:
  *
  * <table>

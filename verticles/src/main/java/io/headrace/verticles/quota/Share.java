@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.quota;
 
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.security.Quota;
-import io.headrace.verticles.net.ByteBudget;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
-import io.headrace.verticles.net.ByteBudget;
+import io.headrace.codecs.flow.ByteBudget;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

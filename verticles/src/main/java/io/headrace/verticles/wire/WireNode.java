@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.security.Access;
 import io.headrace.verticles.host.Partitions;
-import io.headrace.verticles.net.ByteBudget;
 import io.headrace.verticles.net.ConnectionLimit;
 import io.headrace.verticles.net.LogLimiter;
 import io.headrace.verticles.net.Tls;

@@ -3,6 +3,7 @@ package io.headrace.verticles.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.flow.ByteBudget;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

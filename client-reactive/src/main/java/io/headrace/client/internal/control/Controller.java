@@ -4,8 +4,8 @@ package io.headrace.client.internal.control;
 import com.google.protobuf.Message;
 import io.headrace.client.Credentials;
 import io.headrace.client.UnavailableException;
-import io.headrace.client.internal.loop.Backoff;
 import io.headrace.client.internal.loop.Loop;
+import io.headrace.codecs.flow.Backoff;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
@@ -117,7 +117,7 @@ public final class Controller {
         private final Q question;
         private final ServiceMethod<A, Q> rpc;
         private final long endNanos = System.nanoTime() + deadline.toNanos();
-        private final Backoff backoff = new Backoff();
+        private final Backoff backoff = Loop.newBackoff();
         private final Promise<A> answer = Promise.promise();
 
         /** When the controller first had no room for this call; null if it always had. */
@@ -192,7 +192,7 @@ public final class Controller {
             if (asked == current) {
                 current = (asked + 1) % controllers.size();
             }
-            Duration pause = backoff.next();
+            Duration pause = backoff.nextWithJitter();
             if (System.nanoTime() + pause.toNanos() >= endNanos) {
                 answer.tryFail(new UnavailableException(
                         method + " failed at the controller " + controllers.get(asked) + ": " + cause.getMessage(),

@@ -3,6 +3,7 @@ package io.headrace.client.internal.loop;
 
 import io.headrace.client.ClosedException;
 import io.headrace.client.internal.Errors;
+import io.headrace.codecs.flow.Backoff;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.plugins.RxJavaPlugins;
@@ -154,6 +155,11 @@ public final class Loop {
         return () -> context.owner().cancelTimer(id);
     }
 
+    /** The pauses of a client between attempts: from 10 ms to half a second. */
+    public static Backoff newBackoff() {
+        return new Backoff(10, 500);
+    }
+
     /**
      * Makes a call, and repeats it after a pause while it fails temporarily, until the deadline or the end of this loop.
      *
@@ -162,13 +168,13 @@ public final class Loop {
     public <T> Future<T> retry(Duration deadline, Function<Duration, Future<T>> call) {
         Promise<T> result = Promise.promise();
         Cancellable ending = whenEnding(() -> result.tryFail(closed()));
-        attempt(call, System.nanoTime() + deadline.toNanos(), new Backoff(), result);
+        attempt(call, System.nanoTime() + deadline.toNanos(), newBackoff(), result);
         return result.future().onComplete(ended -> ending.cancel());
     }
 
     private <T> void attempt(Function<Duration, Future<T>> call, long endNanos, Backoff backoff, Promise<T> result) {
         call.apply(Duration.ofNanos(endNanos - System.nanoTime())).onComplete(result::tryComplete, cause -> {
-            Duration pause = backoff.next();
+            Duration pause = backoff.nextWithJitter();
             boolean isLate = endNanos - System.nanoTime() <= pause.toNanos();
             if (isLate || !Errors.of(cause).isRetryable()) {
                 result.tryFail(cause);

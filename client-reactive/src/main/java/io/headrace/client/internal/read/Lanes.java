@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The segments that one subscription reads. Those that have an event take turns. A lane fetches more only in a turn with
  * demand, and only if the answer fits into its share of the read-ahead, or it holds no complete event; see {@link
- * EventBudget}. So read-ahead is bounded, and without demand nothing is fetched. On the loop.
+ * EventReservations}. So read-ahead is bounded, and without demand nothing is fetched. On the loop.
  */
 public final class Lanes<T> {
     private static final int MIN_READ_BYTES = 1024;
@@ -49,7 +49,7 @@ public final class Lanes<T> {
     /** Whether this turn began with demand. A subscriber that asks for a few items at a time has none left when a turn ends. */
     private boolean hadDemand;
 
-    private final EventBudget<Lane<T>> largeEvents;
+    private final EventReservations<Lane<T>> largeEvents;
 
     /**
      * @param log position of the reader; updated by the lanes while they are read, by their owner before and after
@@ -70,7 +70,7 @@ public final class Lanes<T> {
         this.log = log;
         this.subscription = subscription;
         this.whenDeleted = whenDeleted;
-        this.largeEvents = new EventBudget<>(options.maxBytesAhead(), this::needsFetch);
+        this.largeEvents = new EventReservations<>(options.maxBytesAhead(), this::needsFetch);
     }
 
     /**

@@ -6,11 +6,11 @@ import io.headrace.client.ProtocolException;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.Errors;
 import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.loop.Backoff;
 import io.headrace.client.internal.loop.Loop;
 import io.headrace.client.internal.wire.StoreConnection;
 import io.headrace.client.internal.wire.Stores;
 import io.headrace.client.internal.wire.Stores.Use;
+import io.headrace.codecs.flow.Backoff;
 import io.headrace.codecs.wire.FailureReply.NoSuchSegment;
 import io.headrace.codecs.wire.FailureReply.SegmentIsSealed;
 import io.headrace.codecs.wire.FailureReply.SegmentIsTruncated;
@@ -53,7 +53,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     /** Where to end; {@link Long#MAX_VALUE} for the end of the segment. */
     private final long endOffset;
 
-    private final Backoff backoff = new Backoff();
+    private final Backoff backoff = Loop.newBackoff();
 
     private long offset;
     private int asked;
@@ -208,7 +208,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     }
 
     private void endTrouble() {
-        backoff.reset();
+        backoff.succeeded();
         inTrouble = false;
     }
 
@@ -230,7 +230,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
             sink.onFailed(known);
             return;
         }
-        pause = resources.loop().after(backoff.next(), this::ask);
+        pause = resources.loop().after(backoff.nextWithJitter(), this::ask);
     }
 
     private void unlink() {

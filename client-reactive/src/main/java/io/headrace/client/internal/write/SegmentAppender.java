@@ -7,10 +7,11 @@ import io.headrace.client.ProtocolException;
 import io.headrace.client.SealedException;
 import io.headrace.client.internal.Errors;
 import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.loop.Backoff;
+import io.headrace.client.internal.loop.Loop;
 import io.headrace.client.internal.wire.StoreConnection;
 import io.headrace.client.internal.wire.Stores;
 import io.headrace.client.internal.wire.Stores.Use;
+import io.headrace.codecs.flow.Backoff;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.AppendCommand.SetupAppend;
 import io.headrace.codecs.wire.AppendReply.AppendSetup;
@@ -135,7 +136,7 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
     /** Appends that are not stored, behind those that were sent. */
     private final Deque<Numbered<A>> unsent = new ArrayDeque<>();
 
-    private final Backoff backoff = new Backoff();
+    private final Backoff backoff = Loop.newBackoff();
     private State state = State.IDLE;
     private long sentBytes;
     private long lastNumber;
@@ -187,6 +188,11 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
     /** How many appends are not acknowledged. */
     public int inFlight() {
         return sent.size() + unsent.size();
+    }
+
+    /** Size of the appends that were sent and not acknowledged. */
+    long sentBytes() {
+        return sentBytes;
     }
 
     /** The first append that is not acknowledged; null if there is none. */
@@ -268,7 +274,7 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
 
     private void begin(long stored) {
         int current = attempt;
-        backoff.reset();
+        backoff.succeeded();
         acknowledge(stored);
         if (attempt == current) {
             takeBack();
@@ -390,7 +396,7 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
         }
         state = State.PAUSED;
         int current = attempt;
-        var unused = resources.loop().after(backoff.next(), () -> {
+        var unused = resources.loop().after(backoff.nextWithJitter(), () -> {
             if (attempt == current) {
                 endPause();
             }

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
+import io.headrace.codecs.flow.Backoff;
 import io.headrace.engine.log.LogException;
-import io.headrace.engine.partition.Backoff;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.Chunk;

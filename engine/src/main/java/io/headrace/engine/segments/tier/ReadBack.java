@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
-import io.headrace.engine.partition.Backoff;
+import io.headrace.codecs.flow.Backoff;
 import io.headrace.engine.partition.Frame;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.Turn;

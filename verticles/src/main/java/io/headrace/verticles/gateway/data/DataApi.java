@@ -2,11 +2,11 @@
 package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.HeadraceClient;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.security.Principal;
 import io.headrace.verticles.gateway.Login;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.data.format.SocketFormat;
-import io.headrace.verticles.net.ByteBudget;
 import io.headrace.verticles.net.Channels;
 import io.headrace.verticles.net.UnsentBytes;
 import io.netty.channel.Channel;

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.verticles.gateway.ProblemException;
-import io.headrace.verticles.net.ByteBudget;
 import io.headrace.verticles.net.Channels;
 import io.netty.channel.ChannelConfig;
 import io.vertx.core.Future;

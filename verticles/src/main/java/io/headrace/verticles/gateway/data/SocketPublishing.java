@@ -2,11 +2,11 @@
 package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.StreamName;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.data.Producers.Name;
 import io.headrace.verticles.gateway.data.format.SocketMessage;
 import io.headrace.verticles.gateway.data.format.SocketOp;
-import io.headrace.verticles.net.ByteBudget;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;

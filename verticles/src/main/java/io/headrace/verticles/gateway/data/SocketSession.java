@@ -2,13 +2,13 @@
 package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.OutOfSequenceException;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.security.AuditEvent.Origin;
 import io.headrace.security.Principal;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.data.format.SocketFormat;
 import io.headrace.verticles.gateway.data.format.SocketFrame;
 import io.headrace.verticles.gateway.data.format.SocketMessage;
-import io.headrace.verticles.net.ByteBudget;
 import io.headrace.verticles.net.Channels;
 import io.headrace.verticles.net.UnsentBytes;
 import io.headrace.verticles.quota.Shares;

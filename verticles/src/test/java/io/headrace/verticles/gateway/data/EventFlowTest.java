@@ -7,7 +7,7 @@ import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Position;
-import io.headrace.verticles.net.ByteBudget;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.verticles.net.UnsentBytes;
 import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;

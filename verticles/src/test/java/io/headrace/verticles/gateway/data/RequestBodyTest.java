@@ -3,12 +3,12 @@ package io.headrace.verticles.gateway.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.Slots;
 import io.headrace.security.Access;
 import io.headrace.verticles.gateway.AdminApi;
 import io.headrace.verticles.gateway.Login;
 import io.headrace.verticles.host.Partitions;
-import io.headrace.verticles.net.ByteBudget;
 import io.headrace.verticles.net.Channels;
 import io.headrace.verticles.net.Leaks;
 import io.vertx.core.Future;

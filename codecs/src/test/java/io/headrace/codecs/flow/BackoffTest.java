@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.engine.partition;
+package io.headrace.codecs.flow;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,6 +17,16 @@ class BackoffTest {
         }
         assertThat(Backoff.millisAfter(Integer.MAX_VALUE, 100, 1_000)).isEqualTo(1_000);
         assertThat(Backoff.millisAfter(Integer.MAX_VALUE, 1, Long.MAX_VALUE)).isPositive();
+    }
+
+    @Test
+    void jitterTakesLessThanHalfOfThePause() {
+        for (long pause : new long[] {100, 200, 400, 800, 1_000, 1_000}) {
+            assertThat(backoff.nextWithJitter().toMillis()).isBetween(pause / 2 + 1, pause);
+        }
+        backoff.succeeded();
+        assertThat(backoff.nextWithJitter().toMillis()).isBetween(51L, 100L);
+        assertThat(new Backoff(1, 1).nextWithJitter()).hasMillis(1);
     }
 
     @Test

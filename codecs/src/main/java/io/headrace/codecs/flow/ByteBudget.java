@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.verticles.net;
+package io.headrace.codecs.flow;
 
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A limit on what peers can make this process hold. Everything that grows with what they send or do not take is counted
- * in a budget, in bytes; {@link ConnectionLimit} counts connections in the same way. The package lists all budgets.
+ * in a budget, in bytes. The package {@code io.headrace.verticles.net} lists all budgets of a server.
  *
  * <p>Bytes are <i>in flight</i> from the time when they are reserved until they are released. Whoever reserves bytes
  * releases as many, once, on every path. There are three ways to reserve:
@@ -23,11 +23,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #tryReserve}, for what can be refused.
  * </ul>
  *
- * <p>Budgets form a tree: what is in flight in a child is also in flight in its parent. Today a budget of the node or of a
- * port has those of its connections as children. What a principal may hold in all of his connections would be a budget
- * between the two; how fast he may be is in {@code verticles.quota}.
+ * <p>Budgets form a tree: what is in flight in a child is also in flight in its parent. A budget of a node or of a
+ * port has those of its connections as children.
  *
- * <p>Budgets know nothing of connections. {@link UnsentBytes} closes those of peers that hold what others wait for.
+ * <p>Budgets know nothing of connections. In a server, {@code UnsentBytes} closes those of peers that hold what others wait for.
  *
  * <p>Thread-safe, except for a {@linkplain #confinedChild confined} child. Nothing blocks.
  */

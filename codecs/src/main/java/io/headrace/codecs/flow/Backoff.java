@@ -1,5 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.engine.partition;
+package io.headrace.codecs.flow;
+
+import java.time.Duration;
+import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * The pause before something that has failed is tried again. It doubles with each failure in a row, so that what is away is
@@ -42,6 +45,17 @@ public final class Backoff {
         failedAt = now;
         until = now + millisAfter(failures, firstMillis, longestMillis);
         failures++;
+    }
+
+    /**
+     * Counts a failure for a caller that sets a timer. The second half of the pause is random, so that those who have failed together do
+     * not come back together. Not for state machines, which have to be deterministic.
+     *
+     * @return more than half of the pause, and at most all of it
+     */
+    public Duration nextWithJitter() {
+        long whole = millisAfter(failures++, firstMillis, longestMillis);
+        return Duration.ofMillis(1 + ThreadLocalRandom.current().nextLong(whole / 2, whole));
     }
 
     public void succeeded() {

@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-final class EventBudgetTest {
+final class EventReservationsTest {
     private final List<String> fetching = new ArrayList<>();
-    private final EventBudget<String> events = new EventBudget<>(100, fetching::add);
+    private final EventReservations<String> events = new EventReservations<>(100, fetching::add);
 
     @Test
     void smallerEventsDoNotOvertakeOneThatNeedsMoreThanTheBudget() {
