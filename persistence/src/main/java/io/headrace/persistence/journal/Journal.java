@@ -5,8 +5,10 @@ import io.headrace.persistence.journal.JournalDirectory.JournalChannel;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes frames of all partitions into one file after the other. One thread adds frames and commits them. After a failure
- * nothing may be written any more, because the system reports a failed sync only once, and afterwards takes the lost pages
- * for written.
+ * Writes frames of all partitions into one file after the other. One thread adds frames and writes them; another one
+ * may run a {@link Sync} meanwhile. After a failure nothing may be written any more, because the system reports a failed sync only
+ * once, and afterwards takes the lost pages for written.
  *
  * <p>Blocks are allocated before they are written: they are left from a former use, or filled with zeros a little ahead. So a
  * sync need not update the file system's metadata, and takes half the time. Large writes extend the file themselves: there the
@@ -62,7 +64,10 @@ final class Journal {
     private long synced;
     private long end;
 
-    // The frames that have been added since the last commit.
+    /** The frames that have been written, but not synced. */
+    private final Deque<Added> unsynced = new ArrayDeque<>();
+
+    // The frames that have been added since the last write.
     private final List<Added> added = new ArrayList<>();
     private final List<ByteBuffer> buffers = new ArrayList<>();
     private long addedEnd;
@@ -119,13 +124,14 @@ final class Journal {
         return newest;
     }
 
-    /** Whether a frame of this length can be added before the next commit. */
+    /** Whether a frame of this length can be added now. It always can when all frames before it are durable. */
     boolean hasRoom(int length) {
-        return added.isEmpty() || (added.size() < MAX_FRAMES && addedEnd + EntryHeader.MAX_BYTES + length <= fileBytes);
+        return (added.isEmpty() && unsynced.isEmpty())
+                || (added.size() < MAX_FRAMES && addedEnd + EntryHeader.MAX_BYTES + length <= fileBytes);
     }
 
     /**
-     * Adds a frame to what the next {@link #commit} writes.
+     * Adds a frame to what the next {@link #write} writes; only if there {@linkplain #hasRoom is room}.
      *
      * @param frame its number; the one after that of the partition's last frame, unless frames are copied
      * @param bytes must stay as they are until then
@@ -157,8 +163,18 @@ final class Journal {
         added.add(new Added(partition, index, frame, position, length));
     }
 
-    /** Writes and syncs what has been added. Then it is durable, and can be read. */
+    /** Writes and syncs what has been added. Then all frames are durable, and can be read. */
     void commit() throws IOException {
+        write();
+        if (!unsynced.isEmpty()) {
+            Sync sync = nextSync();
+            sync.run();
+            synced(sync);
+        }
+    }
+
+    /** Writes what has been added. It is not durable yet. */
+    void write() throws IOException {
         if (added.isEmpty()) {
             return;
         }
@@ -170,11 +186,34 @@ final class Journal {
         buffers.add(zeros((int) (page - addedEnd)));
         channel.write(buffers.toArray(ByteBuffer[]::new), end);
         size = Math.max(size, page);
-        channel.sync();
         end = addedEnd;
-        synced = end;
-        added.forEach(this::index);
+        unsynced.addAll(added);
         added.clear();
+    }
+
+    /** Size of the frames that have been written, but not synced. */
+    long unsyncedBytes() {
+        return unsynced.isEmpty() ? 0 : end - unsynced.getFirst().position();
+    }
+
+    /** Makes a file durable up to a byte. It may run on any thread, but only one at a time: only one would hear of a failure. */
+    record Sync(JournalChannel channel, long end) {
+        void run() throws IOException {
+            channel.sync();
+        }
+    }
+
+    /** The sync of all frames that have been written so far. */
+    Sync nextSync() {
+        return new Sync(current().channel(), end);
+    }
+
+    /** A sync has succeeded: its frames can be read. Those that were written meanwhile need the next one. */
+    void synced(Sync sync) {
+        synced = sync.end();
+        while (!unsynced.isEmpty() && unsynced.getFirst().position() < synced) {
+            index(unsynced.removeFirst());
+        }
     }
 
     private void index(Added frame) {

@@ -8,7 +8,7 @@ import java.util.List;
 
 /**
  * The directory of a journal, as the journal needs it: few operations, so that tests can replace it by a disk that fails and
- * forgets. May be used by several threads, each for other files; files are read while they are written.
+ * forgets. May be used by several threads, each for other files; files are read and synced while they are written.
  */
 interface JournalDirectory {
 
@@ -44,7 +44,7 @@ interface JournalDirectory {
         void write(ByteBuffer[] sources, long position) throws IOException;
 
         /**
-         * Returns when everything written before is on the disk.
+         * Returns when everything written before the call is on the disk.
          *
          * @throws SyncFailedException if the disk has not taken it; from then on nobody can tell what the disk has
          */

@@ -62,7 +62,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
         this.onFailure = onFailure;
         recovered.partitions().forEach(partition -> partitions.put(partition.name(), partition));
         this.journal = recovered.journal();
-        this.writer = new JournalWriter(journal, this::fileBegun, onFailure);
+        this.writer = new JournalWriter(journal, thread("journal-sync"), this::fileBegun, onFailure);
         this.cleaner = new JournalCleaner(
                 directory, journal, budgetBytes, partitions.values(), writer, reader, nanoClock, onFailure);
     }

@@ -2,12 +2,17 @@
 package io.headrace.persistence.journal;
 
 import io.headrace.engine.log.Callback;
+import io.headrace.engine.log.Done;
 import io.headrace.engine.log.LogException;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -17,18 +22,27 @@ import org.jspecify.annotations.Nullable;
  * The thread that writes the journal: whatever has gathered while the last frames were synced is written and synced
  * together. Owners bound how many frames they have in flight, and so this queue.
  *
+ * <p>Much data is synced on a second thread, while this one writes what comes next: else the disk would idle while frames are copied
+ * into the page cache. A little is synced here, which spares a lone append two changes of thread. At most one sync is under way.
+ *
  * <p>Who may append is decided here, in order with the frames: once an owner has taken over, no frame of a former one is
  * written.
  */
 final class JournalWriter {
+    /** A sync of so many bytes or more runs on the second thread, and so does one of an eighth of a file. */
+    private static final int LARGE_BYTES = 256 << 10;
+
     private final Journal journal;
     private final Runnable fileBegun;
     private final Consumer<String> onFailure;
+    private final ExecutorService syncer;
     private final BlockingQueue<Request> queue = new LinkedBlockingQueue<>();
     private final Thread thread = new Thread(this::run, "journal-writer");
 
     // On the thread.
-    private final List<Request> begun = new ArrayList<>();
+    private List<Request> begun = new ArrayList<>();
+    private @Nullable SyncInFlight inFlight;
+    private long syncedFile;
     private boolean stopped;
 
     /** Set once nothing may be written any more. */
@@ -40,11 +54,14 @@ final class JournalWriter {
     /**
      * Starts the thread.
      *
-     * @param fileBegun run on the thread each time that another file is written
+     * @param syncer runs one task after the other, and is shut down with the writer
+     * @param fileBegun run on the thread each time that another file has its first durable frames
      * @param onFailure told why nothing can be written any more
      */
-    JournalWriter(Journal journal, Runnable fileBegun, Consumer<String> onFailure) {
+    JournalWriter(Journal journal, ExecutorService syncer, Runnable fileBegun, Consumer<String> onFailure) {
         this.journal = journal;
+        this.syncer = syncer;
+        this.syncedFile = journal.newestFile();
         this.fileBegun = fileBegun;
         this.onFailure = onFailure;
         thread.setDaemon(true);
@@ -105,8 +122,9 @@ final class JournalWriter {
             while (!stopped) {
                 next = write(next == null ? queue.take() : next);
             }
+            syncer.shutdown();
             LogException closed = new LogException(LogException.Kind.UNAVAILABLE, "the journal is closed");
-            for (next = queue.poll(); next != null; next = queue.poll()) {
+            for (next = next == null ? queue.poll() : next; next != null; next = queue.poll()) {
                 next.end(closed);
             }
         } catch (InterruptedException e) {
@@ -114,28 +132,91 @@ final class JournalWriter {
         }
     }
 
-    /** Writes and syncs what is in the queue. Returns the first request that has to wait for the next time. */
+    /** Writes what is in the queue, and sees to its sync. Returns the first request that has to wait for the next time. */
     private @Nullable Request write(Request first) {
-        long file = journal.newestFile();
-        askedNanos = System.nanoTime();
+        if (inFlight != null && inFlight.result().isDone()) {
+            sync(false); // neither the disk nor those who have been served wait for what is written next
+        }
+        if (inFlight == null) {
+            askedNanos = System.nanoTime();
+        }
         Request next = first;
         while (next != null && !stopped && (failure != null || next.hasRoom())) {
             begun.add(next);
             attempt(next::begin);
             next = queue.poll();
         }
-        attempt(journal::commit);
-        askedNanos = 0;
-        // Each owner hears of its last frame first, and so needs one task of its loop for all of them.
-        for (int i = begun.size() - 1; i >= 0; i--) {
-            begun.get(i).end(failure);
-        }
-        begun.clear();
-        if (journal.newestFile() != file) {
-            fileBegun.run();
-        }
+        attempt(journal::write);
+        sync(next != null || stopped);
         return next;
     }
+
+    /**
+     * Begins the next sync, unless one is in flight, and ends the requests that are durable.
+     *
+     * @param all whether to return only when all have ended
+     */
+    private void sync(boolean all) {
+        SyncInFlight former = inFlight;
+        if (former != null) {
+            if (!all && !former.result().isDone()) {
+                return;
+            }
+            await(former);
+            inFlight = null;
+            askedNanos = System.nanoTime();
+            end(former.requests());
+        }
+        List<Request> requests = begun;
+        begun = new ArrayList<>();
+        boolean isLarge = journal.unsyncedBytes() >= Math.min(LARGE_BYTES, journal.fileBytes() / 8);
+        if (isLarge && !all && failure == null) {
+            inFlight = beginSync(requests);
+        } else {
+            attempt(journal::commit);
+            askedNanos = 0;
+            end(requests);
+        }
+    }
+
+    /** Called behind each sync. */
+    private void end(List<Request> requests) {
+        // Each owner hears of its last frame first, and so needs one task of its loop for all of them.
+        for (int i = requests.size() - 1; i >= 0; i--) {
+            requests.get(i).end(failure);
+        }
+        if (journal.newestFile() != syncedFile) {
+            syncedFile = journal.newestFile();
+            fileBegun.run();
+        }
+    }
+
+    /** Waits for a sync, even after a failure: the file must not be closed under it. */
+    private void await(SyncInFlight former) {
+        try {
+            former.result().join();
+            attempt(() -> journal.synced(former.sync()));
+        } catch (CompletionException e) {
+            fail(Objects.requireNonNullElse(e.getCause(), e));
+        }
+    }
+
+    private SyncInFlight beginSync(List<Request> requests) {
+        SyncInFlight next = new SyncInFlight(journal.nextSync(), new CompletableFuture<>(), requests);
+        syncer.execute(() -> {
+            try {
+                next.sync().run();
+                next.result().complete(Done.DONE);
+            } catch (IOException | RuntimeException e) {
+                next.result().completeExceptionally(e);
+            }
+            queue.add(new WakeUp());
+        });
+        return next;
+    }
+
+    /** A sync on the second thread, with the requests that end with it. */
+    private record SyncInFlight(Journal.Sync sync, CompletableFuture<Done> result, List<Request> requests) {}
 
     private interface Step {
         void run() throws IOException;
@@ -146,10 +227,16 @@ final class JournalWriter {
             try {
                 step.run();
             } catch (IOException | RuntimeException e) {
-                String what = "the journal cannot be written: " + e;
-                failure = new LogException(LogException.Kind.LOCAL, what, e);
-                onFailure.accept(what);
+                fail(e);
             }
+        }
+    }
+
+    private void fail(Throwable cause) {
+        if (failure == null) {
+            String what = "the journal cannot be written: " + cause;
+            failure = new LogException(LogException.Kind.LOCAL, what, cause);
+            onFailure.accept(what);
         }
     }
 
@@ -238,6 +325,15 @@ final class JournalWriter {
                 taken.done(partition.nextFrame());
             }
         }
+    }
+
+    /** Has the thread look at a sync that has ended. */
+    private static final class WakeUp extends Request {
+        @Override
+        void begin() {}
+
+        @Override
+        void end(@Nullable LogException cause) {}
     }
 
     private final class Stop extends Request {

@@ -5,9 +5,9 @@
  * data directory and a sync before each acknowledgement.
  *
  * <p><b>Threads.</b> {@link io.headrace.persistence.journal.JournalLogStore} is called on event loops and answers there; it
- * never blocks them. One thread writes and syncs ({@code JournalWriter}), one reads, and one does everything that is not
- * urgent: it replaces descriptors and frees files. Only {@link io.headrace.persistence.journal.JournalLogStore#open} and
- * {@code close} block. Nothing here knows what is in a frame.
+ * never blocks them. One thread writes and syncs ({@code JournalWriter}), and leaves large syncs to a second one. One
+ * reads, and one does everything that is not urgent: it replaces descriptors and frees files. Only {@link
+ * io.headrace.persistence.journal.JournalLogStore#open} and {@code close} block. Nothing here knows what is in a frame.
  *
  * <p><b>Files.</b> The directory has
  *

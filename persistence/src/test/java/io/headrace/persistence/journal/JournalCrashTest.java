@@ -137,7 +137,7 @@ class JournalCrashTest {
         private final Random random;
         private final MemoryDirectory disk;
 
-        /** Frames that were committed, and after them those of the commit that failed. */
+        /** Frames that were committed, and after them those that may be lost. */
         private final Map<String, List<byte[]>> written = new HashMap<>();
 
         private final Map<String, Integer> committed = new HashMap<>();
@@ -188,7 +188,37 @@ class JournalCrashTest {
             }
         }
 
+        /** Half of the time more is written beside the sync. That is not committed, whether the sync has taken it along or not. */
         private void write(Recovered recovered) throws IOException {
+            Journal journal = recovered.journal();
+            add(recovered);
+            Map<String, Integer> covered = new HashMap<>();
+            written.forEach((partition, frames) -> covered.put(partition, frames.size()));
+            if (random.nextBoolean()) {
+                journal.commit();
+            } else {
+                journal.write();
+                Journal.Sync sync = journal.nextSync();
+                boolean isSyncFirst = random.nextBoolean();
+                if (isSyncFirst) {
+                    sync.run();
+                }
+                add(recovered);
+                journal.write();
+                if (!isSyncFirst) {
+                    sync.run();
+                }
+                journal.synced(sync);
+            }
+            committed.putAll(covered);
+            for (JournaledPartition partition : recovered.partitions()) {
+                assertThat(partition.end() - 1)
+                        .as("what can be read")
+                        .isEqualTo(covered.getOrDefault(partition.name(), 0).longValue());
+            }
+        }
+
+        private void add(Recovered recovered) throws IOException {
             for (int count = 1 + random.nextInt(5); count > 0; count--) {
                 JournaledPartition partition = recovered
                         .partitions()
@@ -204,8 +234,6 @@ class JournalCrashTest {
                         .journal()
                         .add(partition.name(), partition.frames(), 1, frames.size(), Unpooled.wrappedBuffer(bytes));
             }
-            recovered.journal().commit();
-            written.forEach((partition, frames) -> committed.put(partition, frames.size()));
         }
 
         private List<byte[]> written(String partition) {

@@ -13,6 +13,8 @@ final class LateDirectory implements JournalDirectory {
     private final JournalDirectory disk;
     private final Random random;
     private long untilHeld = Long.MAX_VALUE;
+    private boolean areWritesLate = true;
+    private long writes;
     private boolean held;
     private boolean gone;
 
@@ -24,6 +26,30 @@ final class LateDirectory implements JournalDirectory {
     /** After some more changes the next one does not return, until {@link #letGo}. */
     synchronized void holdAfter(long changes) {
         untilHeld = changes;
+    }
+
+    /** The next sync does not return, until {@link #letGo}. Writes do, and are counted from here on. */
+    synchronized void holdSyncs() {
+        untilHeld = 0;
+        areWritesLate = false;
+        writes = 0;
+    }
+
+    synchronized void awaitWrites(long count) throws InterruptedException {
+        while (writes < count) {
+            wait();
+        }
+    }
+
+    private synchronized void beforeWrite() throws IOException {
+        if (areWritesLate) {
+            change();
+        }
+    }
+
+    private synchronized void afterWrite() {
+        writes++;
+        notifyAll();
     }
 
     synchronized void letGo() {
@@ -121,8 +147,9 @@ final class LateDirectory implements JournalDirectory {
 
         @Override
         public void write(ByteBuffer[] sources, long position) throws IOException {
-            change();
+            beforeWrite();
             file.write(sources, position);
+            afterWrite();
         }
 
         @Override

@@ -65,7 +65,12 @@ class LateDiskTest {
         }
         disk.holdAfter(random.nextInt(300));
         while (!disk.isHeld()) {
-            for (int frames = random.nextInt(8); frames >= 0; frames--) {
+            // As in a partition: nothing else bounds what waits for the disk.
+            int room = 2 * Journal.MAX_FRAMES
+                    - store.numbers().stream()
+                            .mapToInt(LogNumbers::pendingFrames)
+                            .sum();
+            for (int frames = Math.min(room, 1 + random.nextInt(8)); frames > 0; frames--) {
                 int index = random.nextInt(PARTITIONS.size());
                 String partition = PARTITIONS.get(index);
                 owner.execute(
@@ -115,6 +120,39 @@ class LateDiskTest {
             assertThatThrownBy(() -> owner.open(store, "a"))
                     .hasMessageContaining("the descriptor of a cannot be written");
             assertThat(failures).hasSize(ends ? 1 : 0);
+        }
+    }
+
+    /** If the sync fails, so does the frame behind it. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theNextFrameIsWrittenDuringALargeSync(boolean fails) throws Exception {
+        LateDirectory disk = new LateDirectory(memory, 1);
+        try (JournalLogStore store = JournalLogStore.open(disk, OPTIONS, failures::add)) {
+            PartitionLog log = owner.open(store, "a");
+            owner.append(log, new byte[1]);
+            owner.append(log, new byte[1]); // behind it the writer has asked for a descriptor of the new file
+            owner.truncate(log, 1); // drops nothing, but waits until that is written
+            BlockingQueue<Boolean> answers = new LinkedBlockingQueue<>();
+            Runnable append = () -> log.append(
+                    log.nextFrame(),
+                    Unpooled.wrappedBuffer(new byte[FILE_BYTES / 4]),
+                    Callback.of(done -> answers.add(true), cause -> answers.add(false)));
+            disk.holdSyncs();
+            owner.execute(append);
+            disk.awaitHeld();
+            owner.execute(append);
+            disk.awaitWrites(2);
+            owner.awaitLoop();
+            assertThat(answers).isEmpty();
+            if (fails) {
+                memory.failAfter(0);
+            }
+            disk.letGo();
+            assertThat(List.of(answers.take(), answers.take())).containsOnly(!fails);
+            assertThat(failures).hasSize(fails ? 1 : 0);
+        } finally {
+            disk.letGo();
         }
     }
 

@@ -15,6 +15,9 @@ final class PartitionMemory {
 
     private static final long MIN_READ_BYTES = 2 * MIB;
 
+    /** Those of a single server: its journal syncs some of them while it writes the next, and large syncs cost less for each byte. */
+    private static final int JOURNAL_FRAMES_IN_FLIGHT = 16;
+
     private PartitionMemory() {}
 
     /** Memory of all partitions for what was read from long-term storage: a sixth. */
@@ -46,7 +49,7 @@ final class PartitionMemory {
         }
         PartitionOptions usual = PartitionOptions.DEFAULT;
         return new PartitionOptions(
-                usual.maxFramesInFlight(),
+                soleOwner ? JOURNAL_FRAMES_IN_FLIGHT : usual.maxFramesInFlight(),
                 MIN_TAIL_BYTES,
                 PartitionOptions.moreTail(partitions * (tail - MIN_TAIL_BYTES), partitions),
                 read,
