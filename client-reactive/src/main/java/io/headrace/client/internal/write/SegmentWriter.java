@@ -28,12 +28,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SegmentWriter implements SegmentAppender.Handler<SegmentWriter.Block> {
     private static final int BLOCK_BYTES = 256 << 10;
+    /**
+     * A full block waits while the segment has this much in flight. That keeps a disk or a long line busy, and is below the 16 MiB at
+     * which a store stops reading from a connection.
+     */
+    private static final int MAX_BYTES_IN_FLIGHT = 12 << 20;
+
+    /** How many blocks may be in flight before one that is not full waits for more events. */
     private static final int MAX_BLOCKS = 8;
 
-    /** How many blocks may be under way before one that is not full waits for more events. */
+    /** The same for a block of less than {@link #SMALL_BYTES}. */
     private static final int MAX_SMALL_BLOCKS = 2;
 
-    private static final int FULL_BYTES = 32 << 10;
+    private static final int SMALL_BYTES = 32 << 10;
 
     /** Is told what becomes of the events. */
     public interface Owner {
@@ -176,7 +183,10 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     }
 
     private boolean mayBegin() {
-        return !unsent.isEmpty() && appender.inFlight() < (unsentBytes < FULL_BYTES ? MAX_SMALL_BLOCKS : MAX_BLOCKS);
+        if (unsentBytes >= BLOCK_BYTES) {
+            return appender.sentBytes() < MAX_BYTES_IN_FLIGHT;
+        }
+        return !unsent.isEmpty() && appender.inFlight() < (unsentBytes < SMALL_BYTES ? MAX_SMALL_BLOCKS : MAX_BLOCKS);
     }
 
     private Block nextBlock() {
