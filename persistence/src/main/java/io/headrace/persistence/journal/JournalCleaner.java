@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * Frees files of the journal, the oldest first. All of it runs on the background thread, which may block.
  *
  * <p>When there is more than the budget allows, it says which frames are in the way, and copies what quiet partitions need of
- * them if that is little compared with what becomes free.
+ * them if that is little compared with what becomes free. A nearly empty oldest file is copied earlier.
  *
  * <p>When the journal is nearly full, and for as long as it would soon be full again, data may not stay in it: owners move it
  * while it is in memory. Later they would have to read it back.
@@ -37,6 +37,9 @@ final class JournalCleaner {
 
     /** A partition that has not truncated its log since so many files were begun is quiet. */
     private static final int QUIET_FILES = 2;
+
+    /** An oldest file of which little is needed is copied from this part of the budget on, in sixteenths. */
+    private static final int MOSTLY_FULL = 12;
 
     /** Data may not stay from this part of the budget on, in sixteenths. */
     private static final int NEARLY_FULL = 14;
@@ -109,12 +112,18 @@ final class JournalCleaner {
     void clean() {
         try {
             removeUnneeded();
+            if (bytes > budgetBytes / 16 * MOSTLY_FULL && bytes <= budgetBytes) {
+                // A few frames may be all that keeps many files, and those must not count as data that fills the
+                // journal.
+                copyOldest(false);
+                removeUnneeded();
+            }
             look();
             long excess = bytes - budgetBytes;
             if (excess > 0 || space == Space.RECLAIM) {
                 // Below the budget one file at a time: what moves takes room on the disk before its file is freed.
                 reclaimBelow(firstKept(excess > 0 ? excess + budgetBytes / HEADROOM : 1));
-                copyOldest();
+                copyOldest(true);
                 removeUnneeded();
             } else {
                 partitions.forEach(partition -> partition.reclaimBelow(0));
@@ -200,8 +209,12 @@ final class JournalCleaner {
         }
     }
 
-    /** Copies what is needed of the oldest file to the newest one, if that is little. */
-    private void copyOldest() throws IOException {
+    /**
+     * Copies what is needed of the oldest file to the newest one, if that is little.
+     *
+     * @param isShort whether room is wanted now: then it suffices that little of the whole journal is needed
+     */
+    private void copyOldest(boolean isShort) throws IOException {
         Map.Entry<Long, JournalFile> oldest = journal.files().firstEntry();
         if (oldest == null || !oldest.getValue().isComplete()) {
             return;
@@ -213,10 +226,11 @@ final class JournalCleaner {
         }
         long needed = neededBytes(file);
         boolean isLittle = needed <= file.channel().size() / NEEDED_PART
-                || journal.files().values().stream()
-                                .mapToLong(this::neededBytes)
-                                .sum()
-                        <= bytes / NEEDED_PART;
+                || (isShort
+                        && journal.files().values().stream()
+                                        .mapToLong(this::neededBytes)
+                                        .sum()
+                                <= bytes / NEEDED_PART);
         if (isLittle) {
             for (JournaledPartition partition : partitions) {
                 for (FrameRun run : partition.frames().in(file)) {

@@ -28,6 +28,7 @@ class JournalSpaceTest {
     private static final int FILE_BYTES = 64 << 10;
     private static final int BUDGET_BYTES = 8 * FILE_BYTES;
     private static final int FRAME_BYTES = 10_000;
+    private static final JournalOptions LARGE = new JournalOptions(Path.of("unused"), FILE_BYTES, 64 * FILE_BYTES);
     private static final JournalOptions OPTIONS = new JournalOptions(Path.of("unused"), FILE_BYTES, BUDGET_BYTES);
 
     private final JournalOwner owner = new JournalOwner();
@@ -103,6 +104,22 @@ class JournalSpaceTest {
             assertThat(log.reclaimBelow())
                     .as("hardly anything is written any more")
                     .isZero();
+        }
+    }
+
+    /** Or owners would move all their new data for the sake of one old frame, behind which everything is deleted. */
+    @Test
+    void aFrameOfAQuietPartitionDoesNotMakeTheJournalNearlyFull() throws IOException {
+        try (JournalLogStore store = JournalLogStore.open(new MemoryDirectory(1), LARGE, () -> 0, reason -> {})) {
+            PartitionLog quiet = owner.open(store, "quiet");
+            PartitionLog busy = owner.open(store, "busy");
+            owner.append(quiet, bytes(1));
+            for (int frame = 1; frame <= 2 * LARGE.budgetBytes() / FRAME_BYTES; frame++) {
+                owner.append(busy, bytes(frame));
+                owner.truncate(busy, frame);
+                assertThat(busy.reclaimBelow()).as("at frame " + frame).isZero();
+            }
+            assertThat(owner.read(quiet, 1)).isEqualTo(bytes(1));
         }
     }
 
