@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * Frees files of the journal, the oldest first. All of it runs on the background thread, which may block.
  *
  * <p>When there is more than the budget allows, it says which frames are in the way, and copies what quiet partitions need of
- * them if that is little compared with what becomes free. A nearly empty oldest file is copied earlier.
+ * them if that is little compared with what becomes free. An oldest file of which little is needed is copied earlier.
  *
  * <p>When the journal is nearly full, and for as long as it would soon be full again, data may not stay in it: owners move it
  * while it is in memory. Later they would have to read it back.
@@ -212,9 +212,9 @@ final class JournalCleaner {
     /**
      * Copies what is needed of the oldest file to the newest one, if that is little.
      *
-     * @param isShort whether room is wanted now: then it suffices that little of the whole journal is needed
+     * @param isReclaiming whether room is wanted now: then it suffices that little of the whole journal is needed
      */
-    private void copyOldest(boolean isShort) throws IOException {
+    private void copyOldest(boolean isReclaiming) throws IOException {
         Map.Entry<Long, JournalFile> oldest = journal.files().firstEntry();
         if (oldest == null || !oldest.getValue().isComplete()) {
             return;
@@ -226,7 +226,7 @@ final class JournalCleaner {
         }
         long needed = neededBytes(file);
         boolean isLittle = needed <= file.channel().size() / NEEDED_PART
-                || (isShort
+                || (isReclaiming
                         && journal.files().values().stream()
                                         .mapToLong(this::neededBytes)
                                         .sum()

@@ -48,7 +48,8 @@
  * later: their blocks are allocated already, so a sync need not wait for the file system's own journal. Before there are more
  * files than the budget allows, owners are asked to move their data ({@code PartitionLog.reclaimBelow}), and not to let new data
  * stay until less is written. What little is still needed in the oldest file then, frames of quiet partitions, is copied to the
- * newest one; if that file is nearly empty, from three quarters of the budget on. On a disk that is short of space the same
+ * newest one; if it is at most a quarter of that file, already from three quarters of the
+ * budget on. On a disk that is short of space the same
  * happens below the budget, one file after the other.
  */
 @NullMarked

@@ -28,11 +28,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SegmentWriter implements SegmentAppender.Handler<SegmentWriter.Block> {
     private static final int BLOCK_BYTES = 256 << 10;
+
     /**
-     * A full block waits while the segment has this much in flight. That keeps a disk or a long line busy, and is below the 16 MiB at
+     * A full block waits while the segment has this much in flight. That keeps a disk or a slow link busy, and is below the 16 MiB at
      * which a store stops reading from a connection.
      */
-    private static final int MAX_BYTES_IN_FLIGHT = 12 << 20;
+    private static final int WINDOW_BYTES = 12 << 20;
 
     /** How many blocks may be in flight before one that is not full waits for more events. */
     private static final int MAX_BLOCKS = 8;
@@ -184,7 +185,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
 
     private boolean mayBegin() {
         if (unsentBytes >= BLOCK_BYTES) {
-            return appender.sentBytes() < MAX_BYTES_IN_FLIGHT;
+            return appender.sentBytes() < WINDOW_BYTES;
         }
         return !unsent.isEmpty() && appender.inFlight() < (unsentBytes < SMALL_BYTES ? MAX_SMALL_BLOCKS : MAX_BLOCKS);
     }
