@@ -6,6 +6,7 @@ import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.server.FatalErrors;
+import io.headrace.server.Preload;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.cli.ClientCommands;
@@ -78,7 +79,7 @@ public final class Main {
         PrintStream out = utf8(FileDescriptor.out);
         // Nothing but what this class prints reaches standard output: libraries chat there.
         System.setOut(new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
-        Preload preload = Preload.begin(arguments);
+        Preload preload = Preloads.begin(arguments);
         Thread.setDefaultUncaughtExceptionHandler(
                 (thread, cause) -> FatalErrors.handle("thread " + thread.getName(), cause));
         Long parent = Long.getLong(LocalCluster.PARENT);
@@ -360,7 +361,7 @@ public final class Main {
             String controller = server.addresses().controller();
             Demo.run(Endpoint.parse(controller), nowhere);
             // As from main, so that the classes of a preload are archived, too.
-            commands.run(Preload.begin("scope"), "scope", "list", "--controller", controller);
+            commands.run(Preloads.begin("scope"), "scope", "list", "--controller", controller);
             commands.run("stream", "list", Demo.SCOPE, "--controller", controller);
             var unused = Doctor.examineProcess(Settings.resolve(Map.of(), Map.of(), null));
         }

@@ -12,6 +12,7 @@ import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.persistence.rocksdb.RocksOptions;
 import io.headrace.server.Await;
 import io.headrace.server.FatalErrors;
+import io.headrace.server.Preload;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.Started;
@@ -81,7 +82,7 @@ public final class Standalone {
         PartitionCounts counts = PartitionCounts.readOrCreate(data.path(), settings);
         LocalJournal journal = started.add("journal", LocalJournal.open(data.path(), settings), LocalJournal::close);
         Path rows = data.path().resolve("rows");
-        Thread preload = started.add("preload", preload(rows), Thread::join);
+        Preload preload = started.add("preload", preload(rows), Preload::await);
         ChunkStorage chunks = started.add(
                 "chunks",
                 ChunkStorages.open(data.path().resolve(LocalJournal.CHECKPOINTS).toUri()),
@@ -102,7 +103,7 @@ public final class Standalone {
                 .sum());
         DiskSpace disk = journal.disk();
         Vertx vertx = started.add("event loops", vertx(ports), v -> Await.result("ending", v.close(), END_LIMIT));
-        preload.join();
+        preload.await();
         RocksCheckpointStore checkpoints = started.add(
                 "rows", new RocksCheckpointStore(rows, chunks, RocksOptions.DEFAULT), RocksCheckpointStore::close);
 
@@ -162,20 +163,12 @@ public final class Standalone {
         return addresses;
     }
 
-    /**
-     * Loads what is needed later on another processor, while this one sets up Netty and Vert.x. Whatever fails there fails again where
-     * it is needed, and is reported then.
-     */
-    private static Thread preload(Path rows) {
-        Thread thread = new Thread(
-                () -> {
-                    RocksCheckpointStore.loadLibrary(rows);
-                    ControlVerticle.preload();
-                },
-                "preload");
-        thread.setUncaughtExceptionHandler((ended, cause) -> LOG.debug("the preload failed", cause));
-        thread.start();
-        return thread;
+    /** Loads what is needed later, while this thread sets up Netty and Vert.x. */
+    private static Preload preload(Path rows) {
+        return Preload.begin(() -> {
+            RocksCheckpointStore.loadLibrary(rows);
+            ControlVerticle.preload();
+        });
     }
 
     private static void diskChanged(WireNode node, boolean isShort, DiskSpace disk) {
