@@ -20,6 +20,7 @@ import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +34,10 @@ final class ClusterMembership {
 
     private static final Duration START_LIMIT = Duration.ofSeconds(60);
     private static final Duration END_LIMIT = Duration.ofSeconds(4);
+
+    /** The part of that time in which a node waits until the cluster knows that it ends. */
+    private static final Duration ANNOUNCE_LIMIT = Duration.ofSeconds(1);
+
     private static final int POLL_MILLIS = 20;
 
     /**
@@ -129,15 +134,11 @@ final class ClusterMembership {
      * starts anyway.
      */
     static void awaitOwners(ClusterState state, NodePartitions partitions) throws InterruptedException {
-        long deadline = System.nanoTime() + START_LIMIT.toNanos() / 2;
-        while (!state.view().owners().keySet().containsAll(partitions.segmentsNames())
-                || !state.view().owners().keySet().containsAll(partitions.streamsNames())) {
-            if (System.nanoTime() > deadline) {
-                LOG.warn(
-                        "not every partition has an owner yet: headrace cluster status shows whether there is a node for each role");
-                return;
-            }
-            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        BooleanSupplier allOwned = () -> state.view().owners().keySet().containsAll(partitions.segmentsNames())
+                && state.view().owners().keySet().containsAll(partitions.streamsNames());
+        if (!await(allOwned, System.nanoTime() + START_LIMIT.toNanos() / 2)) {
+            LOG.warn(
+                    "not every partition has an owner yet: headrace cluster status shows whether there is a node for each role");
         }
     }
 
@@ -149,9 +150,15 @@ final class ClusterMembership {
      */
     static void handOver(ZooKeeperRegistry registry, NodeInfo me, Runnable release, ClusterState state)
             throws InterruptedException {
+        long deadline = System.nanoTime() + END_LIMIT.toNanos();
         registry.announce(me.weighing(0));
+        // Writers that are sent away ask a controller at once, which must not name this node then.
+        await(() -> !takesPartitions(state, me.id()), System.nanoTime() + ANNOUNCE_LIMIT.toNanos());
         release.run();
-        if (!awaitHandedOver(state, me.id())) {
+        if (awaitHandedOver(state, me.id(), deadline)) {
+            // They may have asked this node's own.
+            await(() -> !state.isHandingOver(), deadline);
+        } else {
             LOG.warn("not all partitions could be handed over in time: other nodes recover them from the log");
             registry.close();
         }
@@ -159,11 +166,24 @@ final class ClusterMembership {
         state.tell(null);
     }
 
+    private static boolean takesPartitions(ClusterState state, String me) {
+        NodeInfo known = state.view().nodes().get(me);
+        return state.isCurrent() && known != null && known.weight() > 0;
+    }
+
     /** Waits until all partitions of this node are closed and released; false if time is up before that. */
-    static boolean awaitHandedOver(ClusterState state, String me) throws InterruptedException {
-        long deadline = System.nanoTime() + END_LIMIT.toNanos();
-        while (state.view().owners().containsValue(me)) {
-            if (System.nanoTime() > deadline) {
+    static boolean awaitHandedOver(ClusterState state, String me, long deadline) throws InterruptedException {
+        return await(() -> !state.view().owners().containsValue(me), deadline);
+    }
+
+    /**
+     * Returns false if the condition does not hold in time.
+     *
+     * @param deadline by {@link System#nanoTime}
+     */
+    private static boolean await(BooleanSupplier condition, long deadline) throws InterruptedException {
+        while (!condition.getAsBoolean()) {
+            if (System.nanoTime() - deadline > 0) {
                 return false;
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);

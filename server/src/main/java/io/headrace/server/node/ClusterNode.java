@@ -166,6 +166,7 @@ public final class ClusterNode {
         membership.announce(registry, me);
         health.opened();
         started.add("ownership", keeper, k -> ClusterMembership.handOver(registry, me, k::end, all.state));
+        started.add("readiness", health, Health::closing);
         ClusterMembership.awaitOwners(all.state, partitions);
         LOG.info("node {} of cluster {} serves", me.id(), self.facts().id());
         own.check(vertx);

@@ -11,8 +11,10 @@ import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.control.Directory;
 import io.headrace.verticles.host.Partitions;
 import io.headrace.verticles.net.Endpoint;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,15 +27,26 @@ final class ClusterState implements Registry.Listener, Directory {
     private final String me;
     private final Partitions<SegmentCommand, SegmentReply> segments;
     private final List<String> segmentsNames;
+    private final HandOvers handOvers;
     private volatile ClusterView view = ClusterView.EMPTY;
     private volatile boolean current;
     private volatile Registry.@Nullable Listener next;
 
     /** @param me this node's id */
     ClusterState(String me, Partitions<SegmentCommand, SegmentReply> segments, List<String> segmentsNames) {
+        this(me, segments, segmentsNames, HandOvers.LIMIT);
+    }
+
+    /** @param handOverLimit how long clients wait for a partition that moves */
+    ClusterState(
+            String me,
+            Partitions<SegmentCommand, SegmentReply> segments,
+            List<String> segmentsNames,
+            Duration handOverLimit) {
         this.me = me;
         this.segments = segments;
         this.segmentsNames = segmentsNames;
+        this.handOvers = new HandOvers(segmentsNames, handOverLimit);
     }
 
     /** Sets the listener that changes are passed on to; null for none. */
@@ -48,6 +61,11 @@ final class ClusterState implements Registry.Listener, Directory {
     /** Whether the view is up to date. Without a session this node has no partitions and does not know their owners. */
     boolean isCurrent() {
         return current;
+    }
+
+    /** Whether clients that ask here for a segment may have to wait, because its partition moves. */
+    boolean isHandingOver() {
+        return !handOvers.haveEnded();
     }
 
     /**
@@ -80,6 +98,7 @@ final class ClusterState implements Registry.Listener, Directory {
     public void changed(ClusterView newView) {
         view = newView;
         current = true;
+        handOvers.changed(newView);
         Registry.Listener told = next;
         if (told != null) {
             told.changed(newView);
@@ -89,6 +108,7 @@ final class ClusterState implements Registry.Listener, Directory {
     @Override
     public void sessionLost() {
         current = false;
+        handOvers.changed(ClusterView.EMPTY);
         Registry.Listener told = next;
         if (told != null) {
             told.sessionLost();
@@ -103,17 +123,21 @@ final class ClusterState implements Registry.Listener, Directory {
                 .toList();
     }
 
+    @Override
+    public CompletionStage<Optional<Endpoint>> storeOf(String segment) {
+        String partition = NodePartitions.segmentsName(segments.indexOf(segment));
+        return handOvers.endOf(partition).thenApply(ended -> storeOfPartition(partition));
+    }
+
     /**
      * If the partition has no owner this is the next one: a client that comes too early is turned away there and asks
      * again.
      */
-    @Override
-    public Optional<Endpoint> storeOf(String segment) {
+    private Optional<Endpoint> storeOfPartition(String partition) {
         if (!current) {
             return Optional.empty(); // another controller is asked
         }
         ClusterView now = view;
-        String partition = NodePartitions.segmentsName(segments.indexOf(segment));
         return now.ownerOf(partition).or(() -> nextOwner(now, partition)).map(NodeInfo::store);
     }
 

@@ -52,6 +52,11 @@ public final class Health {
         isOpen = true;
     }
 
+    /** To be called when the server begins to end, so that load balancers send no more clients. */
+    void closing() {
+        isOpen = false;
+    }
+
     /**
      * Healthy means that clients are let in, that every partition that is here serves, that writers need not wait for disk
      * space, that the disk does what it is asked for, and that a node of a cluster is in it: one that is not has no partitions. Long-term storage may be away for a

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -98,7 +99,8 @@ final class ClusterNodeTest {
         CompletableFuture<Boolean> handedOver = new CompletableFuture<>();
         Thread ending = new Thread(() -> {
             try {
-                handedOver.complete(ClusterMembership.awaitHandedOver(state, "a"));
+                handedOver.complete(
+                        ClusterMembership.awaitHandedOver(state, "a", System.nanoTime() + TimeUnit.MINUTES.toNanos(1)));
             } catch (InterruptedException e) {
                 handedOver.completeExceptionally(e);
             }

@@ -8,10 +8,13 @@ import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.host.Partitions;
 import io.headrace.verticles.net.Endpoint;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
 final class ClusterStateTest {
@@ -23,14 +26,35 @@ final class ClusterStateTest {
     void clientsAreNotSentWhereDataWasOnce() {
         ClusterState state = new ClusterState(
                 "a", Partitions.ofSegments(Partitions.evenTable(1)), List.of(NodePartitions.segmentsName(0)));
-        assertThat(state.storeOf(SEGMENT)).isEmpty();
+        assertThat(state.storeOf(SEGMENT)).isCompletedWithValue(Optional.empty());
         state.changed(view(1));
-        assertThat(state.storeOf(SEGMENT)).contains(STORE);
+        assertThat(state.storeOf(SEGMENT)).isCompletedWithValue(Optional.of(STORE));
         state.sessionLost();
-        assertThat(state.storeOf(SEGMENT)).isEmpty();
+        assertThat(state.storeOf(SEGMENT)).isCompletedWithValue(Optional.empty());
         assertThat(state.ownerOf(NodePartitions.segmentsName(0))).isEqualTo("a");
         state.changed(view(2));
-        assertThat(state.storeOf(SEGMENT)).contains(STORE);
+        assertThat(state.storeOf(SEGMENT)).isCompletedWithValue(Optional.of(STORE));
+    }
+
+    /** The published client would go on asking there when that node has ended. */
+    @Test
+    void clientsAreNotSentToANodeThatLeaves() {
+        ClusterState state = patient();
+        state.changed(leaving("a"));
+        CompletionStage<Optional<Endpoint>> store = state.storeOf(SEGMENT);
+        assertThat(state.isHandingOver()).isTrue();
+        state.changed(leaving("b"));
+        assertThat(store).isCompletedWithValue(Optional.of(OTHER));
+        assertThat(state.isHandingOver()).isFalse();
+    }
+
+    @Test
+    void clientsThatWaitAreSentToAnotherControllerWhenTheSessionIsLost() {
+        ClusterState state = patient();
+        state.changed(leaving("a"));
+        CompletionStage<Optional<Endpoint>> store = state.storeOf(SEGMENT);
+        state.sessionLost();
+        assertThat(store).isCompletedWithValue(Optional.empty());
     }
 
     /** Their replies would find no way back. */
@@ -45,6 +69,21 @@ final class ClusterStateTest {
         nodes.put("b", new NodeInfo("b", OTHER, OTHER, OTHER, OTHER, Set.of(Role.CONTROLLER), 1));
         state.changed(new ClusterView(1, nodes, before.owners()));
         assertThat(state.ownerOf(partition)).isEqualTo("a");
+    }
+
+    private static ClusterState patient() {
+        return new ClusterState(
+                "a",
+                Partitions.ofSegments(Partitions.evenTable(1)),
+                List.of(NodePartitions.segmentsName(0)),
+                Duration.ofDays(1));
+    }
+
+    /** Node a gives its partitions away, and node b stays. */
+    private static ClusterView leaving(String owner) {
+        NodeInfo a = new NodeInfo("a", STORE, OTHER, OTHER, OTHER, Set.of(Role.STORE), 0);
+        NodeInfo b = new NodeInfo("b", OTHER, OTHER, OTHER, OTHER, Set.of(Role.STORE), 1);
+        return new ClusterView(1, Map.of("a", a, "b", b), Map.of(NodePartitions.segmentsName(0), owner));
     }
 
     private static ClusterView view(long session) {

@@ -4,6 +4,8 @@ package io.headrace.verticles.control;
 import io.headrace.verticles.net.Endpoint;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /** Tells clients where controllers and segments are. Asked on any thread. */
 public interface Directory {
@@ -11,8 +13,11 @@ public interface Directory {
     /** All controllers; port 0 stands for the one that is asked. */
     List<Endpoint> controllers();
 
-    /** The store that has a segment, or will have it in a moment; empty if there is none at present. */
-    Optional<Endpoint> storeOf(String segment);
+    /**
+     * Finds the store that has a segment, or will have it in a moment; empty if there is none at present. Takes up to some seconds while
+     * the segment moves, completes on any thread, and never fails.
+     */
+    CompletionStage<Optional<Endpoint>> storeOf(String segment);
 
     /** One controller and one store. */
     static Directory of(Endpoint controller, Endpoint store) {
@@ -23,8 +28,8 @@ public interface Directory {
             }
 
             @Override
-            public Optional<Endpoint> storeOf(String segment) {
-                return Optional.of(store);
+            public CompletionStage<Optional<Endpoint>> storeOf(String segment) {
+                return CompletableFuture.completedStage(Optional.of(store));
             }
         };
     }

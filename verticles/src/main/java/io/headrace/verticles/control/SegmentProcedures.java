@@ -176,10 +176,10 @@ final class SegmentProcedures {
         String segment = scope + stream.getStream() + "/" + SegmentName.numberOf(request.getSegmentId());
         directory
                 .storeOf(segment)
-                .ifPresentOrElse(
+                .thenAccept(found -> found.ifPresentOrElse(
                         store -> answer.ok(() -> node(store)),
                         () -> answer.fail(
-                                GrpcStatus.UNAVAILABLE, "no store has " + segment + " at present: try again"));
+                                GrpcStatus.UNAVAILABLE, "no store has " + segment + " at present: try again")));
     }
 
     /** Where the controllers are. */
