@@ -38,6 +38,12 @@ final class ClusterMembership {
     /** The part of that time in which a node waits until the cluster knows that it ends. */
     private static final Duration ANNOUNCE_LIMIT = Duration.ofSeconds(1);
 
+    /**
+     * How long a node keeps its ports open when others have taken its partitions. A writer of the published client that finds them closed
+     * before it has heard of that goes on trying this address for 20 seconds.
+     */
+    private static final Duration LINGER = Duration.ofSeconds(1);
+
     private static final int POLL_MILLIS = 20;
 
     /**
@@ -151,6 +157,7 @@ final class ClusterMembership {
     static void handOver(ZooKeeperRegistry registry, NodeInfo me, Runnable release, ClusterState state)
             throws InterruptedException {
         long deadline = System.nanoTime() + END_LIMIT.toNanos();
+        boolean hadPartitions = state.view().owners().containsValue(me.id());
         registry.announce(me.weighing(0));
         // Writers that are sent away ask a controller at once, which must not name this node then.
         await(() -> !takesPartitions(state, me.id()), System.nanoTime() + ANNOUNCE_LIMIT.toNanos());
@@ -158,9 +165,13 @@ final class ClusterMembership {
         if (awaitHandedOver(state, me.id(), deadline)) {
             // They may have asked this node's own.
             await(() -> !state.isHandingOver(), deadline);
+            if (hadPartitions && !state.view().owners().isEmpty()) {
+                TimeUnit.MILLISECONDS.sleep(LINGER.toMillis());
+            }
         } else {
             LOG.warn("not all partitions could be handed over in time: other nodes recover them from the log");
             registry.close();
+            state.sessionLost(); // so that writers are sent away, and not back here
         }
         // The keeper's loop ends before the session does, so the keeper must not be told of later changes.
         state.tell(null);

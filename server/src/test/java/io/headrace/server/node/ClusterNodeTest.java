@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -136,6 +137,7 @@ final class ClusterNodeTest {
             }
             ClusterMembership.handOver(registry, me, () -> {}, state);
             assertThat(admin.view().owners()).isEmpty();
+            assertThat(state.storeOf("scope/stream/0.#epoch.0")).isCompletedWithValue(Optional.empty());
         }
     }
 }
