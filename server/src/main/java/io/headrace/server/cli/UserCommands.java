@@ -127,7 +127,8 @@ final class UserCommands {
                 .done(
                         new OutputRow().with("user", user).with("file", made),
                         made + " is the certificate of " + user
-                                + " with its private key; he uses it with --certificate " + made);
+                                + " with its private key; he uses it with --certificate " + made
+                                + ". A server that runs accepts it within seconds");
     }
 
     @Command(name = "remove", description = "Removes a user. What he has open ends within seconds.")
