@@ -1,0 +1,63 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.engine.streams;
+
+import static io.headrace.engine.streams.Commands.S;
+import static io.headrace.engine.streams.Commands.segment;
+import static io.headrace.engine.streams.epochs.EpochExamples.cut;
+import static io.headrace.engine.streams.epochs.EpochExamples.id;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.engine.streams.api.ReaderGroupConfiguration;
+import io.headrace.engine.streams.api.RetentionPolicy;
+import io.headrace.engine.streams.api.ScalingPolicy;
+import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamConfiguration;
+import io.headrace.engine.streams.api.StreamCut;
+import io.headrace.engine.streams.api.StreamReply.Cut;
+import io.headrace.engine.streams.api.StreamReply.UpdateSubscriberStatus;
+import io.headrace.engine.streams.api.StreamsOptions;
+import java.util.Collections;
+import java.util.UUID;
+
+/** What the tests of retention do with a stream that has a policy. */
+final class RetainedStreams {
+    static final UUID GROUP = new UUID(3, 3);
+
+    static final StreamsOptions EACH_SECOND = StreamsOptions.of(0, 1).withRetentionMillis(1_000);
+
+    private RetainedStreams() {}
+
+    static StreamConfiguration keeping(int segments, RetentionPolicy.Type type, long min, long max) {
+        return new StreamConfiguration(
+                ScalingPolicy.fixed(segments), new RetentionPolicy(type, min, max), 0, Collections.emptySortedSet(), 0);
+    }
+
+    static Rig rig(int segments, RetentionPolicy.Type type, long min, long max) {
+        return prepare(new Rig(0, EACH_SECOND), segments, type, min, max);
+    }
+
+    static Rig prepare(Rig rig, int segments, RetentionPolicy.Type type, long min, long max) {
+        rig.ask(new StreamCommand.CreateScope("s"));
+        rig.ask(new StreamCommand.CreateStream(S, keeping(segments, type, min, max)));
+        return rig;
+    }
+
+    static StreamCut head(Rig rig) {
+        return ((Cut) rig.ask(new StreamCommand.GetHead(S))).cut();
+    }
+
+    static void append(Rig rig, String segment, int events) {
+        for (int i = 0; i < events; i++) {
+            rig.store.append(segment, "e");
+        }
+    }
+
+    static void subscribe(Rig rig, String group, UUID id) {
+        rig.ask(new StreamCommand.CreateReaderGroup("s", group, ReaderGroupConfiguration.over(id, 1, S)));
+    }
+
+    static void release(Rig rig, String group, UUID id, StreamCut cut) {
+        assertThat(rig.ask(new StreamCommand.UpdateSubscriberCut(S, "s/" + group, id, 0, cut)))
+                .isEqualTo(UpdateSubscriberStatus.SUCCESS);
+    }
+}

@@ -1,0 +1,203 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.engine.streams;
+
+import static io.headrace.engine.streams.Commands.S;
+import static io.headrace.engine.streams.Commands.segment;
+import static io.headrace.engine.streams.RetainedStreams.GROUP;
+import static io.headrace.engine.streams.RetainedStreams.append;
+import static io.headrace.engine.streams.RetainedStreams.head;
+import static io.headrace.engine.streams.RetainedStreams.keeping;
+import static io.headrace.engine.streams.RetainedStreams.release;
+import static io.headrace.engine.streams.RetainedStreams.rig;
+import static io.headrace.engine.streams.RetainedStreams.subscribe;
+import static io.headrace.engine.streams.epochs.EpochExamples.cut;
+import static io.headrace.engine.streams.epochs.EpochExamples.id;
+import static io.headrace.engine.streams.epochs.EpochExamples.ranges;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.engine.streams.api.ReaderGroupConfiguration;
+import io.headrace.engine.streams.api.RetentionPolicy;
+import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamCut;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** Reader groups that keep retention from deleting what they have not read. */
+class SubscribersTest {
+    @Test
+    void subscribersKeepWhatTheyNeed() {
+        Rig rig = rig(2, RetentionPolicy.Type.SIZE, 2, 100);
+        subscribe(rig, "g", GROUP);
+        append(rig, segment(0, 0), 5);
+        rig.pass(2_000);
+        append(rig, segment(1, 0), 5);
+        rig.pass(2_000);
+        assertThat(head(rig)).as("nothing is read yet").isEqualTo(cut(0, 0, 1, 0));
+
+        release(rig, "g", GROUP, cut(0, 5, 1, 2));
+        append(rig, segment(0, 0), 20);
+        rig.pass(5_000);
+        assertThat(head(rig)).isEqualTo(cut(0, 5, 1, 2));
+        UUID other = new UUID(4, 4);
+        subscribe(rig, "h", other);
+        release(rig, "h", other, cut(0, 8, 1, 3));
+        release(rig, "g", GROUP, cut(0, 20, 1, 2));
+        rig.pass(3_000);
+        assertThat(head(rig)).as("the lower bound of both").isEqualTo(cut(0, 8, 1, 2));
+
+        append(rig, segment(0, 0), 200);
+        rig.pass(5_000);
+        assertThat(head(rig)).as("above the maximum").isEqualTo(cut(0, 25, 1, 5));
+        append(rig, segment(0, 0), 2);
+        rig.pass(3_000);
+        assertThat(head(rig)).isEqualTo(cut(0, 225, 1, 5));
+        rig.ask(new StreamCommand.DeleteReaderGroup("s", "g", GROUP));
+        rig.ask(new StreamCommand.DeleteReaderGroup("s", "h", other));
+        append(rig, segment(1, 0), 2);
+        rig.pass(5_000);
+        assertThat(head(rig)).as("nobody has a say").isEqualTo(cut(0, 227, 1, 5));
+    }
+
+    @Test
+    void aGroupThatHasNotBegunToReadKeepsItsDataUpToTheMaximum() {
+        for (RetentionPolicy.Type type : RetentionPolicy.Type.values()) {
+            Rig rig = rig(1, type, 3_000, 60_000);
+            append(rig, segment(0, 0), 5);
+            rig.pass(10_000);
+            append(rig, segment(0, 0), type == RetentionPolicy.Type.SIZE ? 10_000 : 5);
+            subscribe(rig, "g", GROUP);
+            rig.crash();
+            StreamCut begun = head(rig);
+            rig.pass(20_000);
+            assertThat(head(rig)).as("%s, below the maximum", type).isEqualTo(begun);
+            append(rig, segment(0, 0), type == RetentionPolicy.Type.SIZE ? 60_000 : 5);
+            rig.pass(50_000);
+            assertThat(head(rig)).as("%s, above the maximum", type).isNotEqualTo(begun);
+        }
+    }
+
+    /** Where it begins anew, the data of its former place may go, and that of the new one stays. */
+    @Test
+    void aGroupKeepsWhatItBeginsWith() {
+        Rig rig = rig(1, RetentionPolicy.Type.SIZE, 10, Long.MAX_VALUE);
+        append(rig, segment(0, 0), 100);
+        ReaderGroupConfiguration fromTheMiddle = startingAt(cut(0, 40));
+        rig.ask(new StreamCommand.CreateReaderGroup("s", "g", fromTheMiddle));
+        rig.pass(3_000);
+        assertThat(head(rig)).isEqualTo(cut(0, 40));
+        release(rig, "g", GROUP, cut(0, 60));
+        rig.ask(new StreamCommand.UpdateReaderGroup("s", "g", startingAt(cut(0, 50))));
+        rig.pass(3_000);
+        assertThat(head(rig)).as("it reads a part again").isEqualTo(cut(0, 50));
+        rig.ask(new StreamCommand.UpdateReaderGroup(
+                "s", "g", startingAt(cut(0, 80)).with(GROUP, 1)));
+        rig.pass(3_000);
+        assertThat(head(rig)).as("it has skipped a part").isEqualTo(cut(0, 80));
+        rig.ask(new StreamCommand.UpdateReaderGroup(
+                "s", "g", startingAt(cut(0, 5)).with(GROUP, 2)));
+        append(rig, segment(0, 0), 100);
+        rig.pass(3_000);
+        assertThat(head(rig)).as("what it begins with is deleted").isEqualTo(cut(0, 80));
+        rig.ask(new StreamCommand.UpdateReaderGroup(
+                "s", "g", startingAt(cut(7, 5)).with(GROUP, 3)));
+        rig.pass(3_000);
+        assertThat(head(rig)).as("its cut is not one of this stream").isEqualTo(cut(0, 80));
+    }
+
+    private static ReaderGroupConfiguration startingAt(StreamCut cut) {
+        ReaderGroupConfiguration all = ReaderGroupConfiguration.over(GROUP, 2, S);
+        return new ReaderGroupConfiguration(
+                all.groupRefreshMillis(),
+                all.automaticCheckpointMillis(),
+                all.maxOutstandingCheckpoints(),
+                all.retentionType(),
+                0,
+                all.id(),
+                new TreeMap<>(Map.of(S, cut)),
+                all.endCuts(),
+                0);
+    }
+
+    /** What is truncated goes on from head to head, also where subscribers wait for each other at a merge. */
+    @Test
+    void subscribersOverAScaling() {
+        Rig rig = rig(1, RetentionPolicy.Type.SIZE, 0, 1_000);
+        rig.ask(new StreamCommand.Scale(S, Set.of(0L), ranges(0, 0.5, 0.5, 1)));
+        rig.settle();
+        append(rig, segment(1, 1), 5);
+        append(rig, segment(2, 1), 5);
+        rig.ask(new StreamCommand.Scale(S, Set.of(id(1, 1), id(2, 1)), ranges(0, 1)));
+        rig.settle();
+        append(rig, segment(3, 2), 5);
+        subscribe(rig, "g", GROUP);
+        StreamCut waiting = cut(id(2, 1), 2, id(3, 2), -1);
+        release(rig, "g", GROUP, waiting);
+        rig.pass(3_000);
+        assertThat(head(rig)).isEqualTo(waiting);
+        assertThat(rig.store.segments).doesNotContainKey(segment(1, 1)).containsKey(segment(2, 1));
+        release(rig, "g", GROUP, cut(id(2, 1), 4, id(3, 2), -1));
+        rig.pass(3_000);
+        assertThat(head(rig)).isEqualTo(cut(id(2, 1), 4, id(3, 2), -1));
+        assertThat(rig.store.get(segment(2, 1)).startOffset).isEqualTo(4);
+        release(rig, "g", GROUP, cut(id(3, 2), 3));
+        rig.pass(3_000);
+        assertThat(head(rig)).isEqualTo(cut(id(3, 2), 3));
+        assertThat(rig.store.segments.keySet())
+                .containsExactly("s/_MARK_RGg/0.#epoch.0", "s/_MARKa/0.#epoch.0", "s/_RGg/0.#epoch.0", segment(3, 2));
+    }
+
+    /** The published client says -1 of a segment that it has read to its end, until its next checkpoint. */
+    @Test
+    void subscribersAtTheEndsOfSegments() {
+        Rig rig = rig(1, RetentionPolicy.Type.SIZE, 0, 1_000);
+        rig.ask(new StreamCommand.Scale(S, Set.of(0L), ranges(0, 0.5, 0.5, 1)));
+        rig.settle();
+        append(rig, segment(1, 1), 5);
+        append(rig, segment(2, 1), 6);
+        rig.ask(new StreamCommand.Scale(S, Set.of(id(1, 1), id(2, 1)), ranges(0, 1)));
+        rig.settle();
+        append(rig, segment(3, 2), 5);
+        subscribe(rig, "g", GROUP);
+        release(rig, "g", GROUP, cut(id(1, 1), 3, id(2, 1), -1));
+        rig.pass(3_000);
+        assertThat(head(rig)).isEqualTo(cut(id(1, 1), 3, id(2, 1), 6));
+        release(rig, "g", GROUP, cut(id(1, 1), -1, id(2, 1), -1));
+        rig.pass(3_000);
+        assertThat(head(rig)).isEqualTo(cut(id(1, 1), 5, id(2, 1), 6));
+    }
+
+    @Test
+    void aCutBeyondTheEndIsLeft() {
+        Rig rig = rig(1, RetentionPolicy.Type.SIZE, 0, 1_000);
+        append(rig, segment(0, 0), 5);
+        subscribe(rig, "g", GROUP);
+        release(rig, "g", GROUP, cut(0, 500));
+        rig.pass(3_000);
+        // Its value is below the minimum, and the sample of now is not.
+        assertThat(head(rig)).isEqualTo(cut(0, 5));
+    }
+
+    /** Its readers go on with the new stream. */
+    @Test
+    void aGroupKeepsTheDataOfAStreamThatWasCreatedAgain() {
+        Rig rig = rig(1, RetentionPolicy.Type.SIZE, 1, Long.MAX_VALUE);
+        subscribe(rig, "g", GROUP);
+        rig.ask(new StreamCommand.CreateReaderGroup("s", "plain", ReaderGroupConfiguration.over(new UUID(4, 4), 0, S)));
+        rig.ask(new StreamCommand.SealStream(S));
+        rig.ask(new StreamCommand.DeleteStream(S));
+        rig.ask(new StreamCommand.CreateStream(S, keeping(1, RetentionPolicy.Type.SIZE, 1, Long.MAX_VALUE)));
+        assertThat(rig.ask(new StreamCommand.ListSubscribers(S)))
+                .extracting("subscribers")
+                .isEqualTo(List.of("s/g"));
+        append(rig, segment(1, 0), 5);
+        rig.pass(3_000);
+        assertThat(head(rig)).isEqualTo(cut(1, 0));
+        release(rig, "g", GROUP, cut(1, 3));
+        rig.pass(3_000);
+        assertThat(head(rig)).isEqualTo(cut(1, 3));
+    }
+}
