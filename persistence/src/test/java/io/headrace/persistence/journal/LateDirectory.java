@@ -17,6 +17,7 @@ final class LateDirectory implements JournalDirectory {
     private long writes;
     private boolean held;
     private boolean gone;
+    private boolean failsOnce;
 
     LateDirectory(JournalDirectory disk, long seed) {
         this.disk = disk;
@@ -55,6 +56,12 @@ final class LateDirectory implements JournalDirectory {
     synchronized void letGo() {
         untilHeld = Long.MAX_VALUE;
         notifyAll();
+    }
+
+    /** As {@link #letGo}, but what was held fails. Linux reports a failed sync once, and the next one succeeds without that data. */
+    synchronized void failHeld() {
+        failsOnce = true;
+        letGo();
     }
 
     /** What it has not done by now is never done. */
@@ -98,6 +105,10 @@ final class LateDirectory implements JournalDirectory {
         }
         if (gone) {
             throw new IOException("the disk is gone");
+        }
+        if (failsOnce) {
+            failsOnce = false;
+            throw new IOException("the disk has failed for a moment");
         }
     }
 

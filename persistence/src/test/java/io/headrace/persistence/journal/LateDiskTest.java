@@ -123,7 +123,7 @@ class LateDiskTest {
         }
     }
 
-    /** If the sync fails, so does the frame behind it. */
+    /** If the sync fails, so does the frame behind it, though the next sync would succeed. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void theNextFrameIsWrittenDuringALargeSync(boolean fails) throws Exception {
@@ -146,9 +146,10 @@ class LateDiskTest {
             owner.awaitLoop();
             assertThat(answers).isEmpty();
             if (fails) {
-                memory.failAfter(0);
+                disk.failHeld();
+            } else {
+                disk.letGo();
             }
-            disk.letGo();
             assertThat(List.of(answers.take(), answers.take())).containsOnly(!fails);
             assertThat(failures).hasSize(fails ? 1 : 0);
         } finally {
