@@ -54,7 +54,9 @@ public final class Faces {
     public static final List<Setting<Integer>> PORTS =
             List.of(Settings.CONTROLLER_PORT, Settings.STORE_PORT, Settings.HTTP_PORT);
 
-    private static final Duration OPEN_LIMIT = Duration.ofSeconds(10);
+    /** The first port with TLS loads its libraries, which takes long on a machine that has little of a processor. */
+    private static final Duration OPEN_LIMIT = Duration.ofSeconds(60);
+
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(3);
 
     /**
