@@ -1,0 +1,51 @@
+#!/usr/bin/env bash
+# moto, an emulator of AWS: an update of a stack is complete, but resources that name the changed parameter in Fn::Sub keep its old value.
+#
+# One would guess: as in CloudFormation, every resource that uses the parameter is updated.
+# What happens: only those that name it by Ref are. The stack says UPDATE_COMPLETE all the same:
+#     UPDATE_COMPLETE
+#     ByRef: new
+#     BySub: old
+# Why it matters: user data names its parameters by Fn::Sub. A test that updates a stack to another release boots the old one, and passes.
+#
+# This one needs micromamba in place of Java and Maven.
+set -euo pipefail
+
+version=5.1.22
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+micromamba create --yes --quiet --prefix "$work/python" --override-channels --channel conda-forge "moto=$version" >/dev/null
+
+seen=$(AWS_DEFAULT_REGION=us-east-1 "$work/python/bin/python" - <<'END'
+import json
+import boto3
+from moto import mock_aws
+
+values = {"ByRef": {"Ref": "Key"}, "BySub": {"Fn::Sub": "${Key}"}}
+template = json.dumps({
+    "Parameters": {"Key": {"Type": "String"}},
+    "Resources": {
+        name: {"Type": "AWS::EC2::LaunchTemplate", "Properties": {"LaunchTemplateName": name, "LaunchTemplateData": {"KeyName": value}}}
+        for name, value in values.items()}})
+
+
+def stack(key):
+    return {"StackName": "one", "TemplateBody": template, "Parameters": [{"ParameterKey": "Key", "ParameterValue": key}]}
+
+
+with mock_aws():
+    stacks = boto3.client("cloudformation")
+    stacks.create_stack(**stack("old"))
+    stacks.update_stack(**stack("new"))
+    print(stacks.describe_stacks(StackName="one")["Stacks"][0]["StackStatus"])
+    for name in values:
+        versions = boto3.client("ec2").describe_launch_template_versions(LaunchTemplateName=name, Versions=["$Latest"])
+        print(f"{name}: {versions['LaunchTemplateVersions'][0]['LaunchTemplateData']['KeyName']}")
+END
+)
+echo "moto $version"
+echo "$seen"
+[ "$seen" = $'UPDATE_COMPLETE\nByRef: new\nBySub: old' ] || {
+  echo "NOT as found"
+  exit 1
+}
