@@ -5,19 +5,15 @@ import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.Failures.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.google.common.collect.ImmutableMap;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.pravega.auth.InvalidTokenException;
 import io.pravega.client.BatchClientFactory;
 import io.pravega.client.ByteStreamClientFactory;
-import io.pravega.client.ClientConfig;
 import io.pravega.client.KeyValueTableFactory;
 import io.pravega.client.admin.KeyValueTableManager;
-import io.pravega.client.admin.StreamManager;
 import io.pravega.client.batch.SegmentIterator;
 import io.pravega.client.batch.SegmentRange;
 import io.pravega.client.byteStream.ByteStreamReader;
@@ -52,78 +48,20 @@ import io.pravega.schemaregistry.storage.SchemaStore;
 import io.pravega.schemaregistry.storage.SchemaStoreFactory;
 import io.pravega.shared.protocol.netty.WireCommands;
 import io.pravega.shared.security.auth.AccessOperation;
-import io.pravega.shared.security.auth.Credentials;
-import io.pravega.shared.security.auth.DefaultCredentials;
-import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Base64;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
-import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.TestMethodOrder;
 
-@DisplayName("Security")
-@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-class SecurityTest {
-    private static SecuredServer server;
-    private static int number;
-
-    private final Deque<Client> clients = new ArrayDeque<>();
-    private final String scope = "sec-" + ++number;
-
-    @BeforeAll
-    static void start() {
-        assumeThat(Server.isHeadrace()).isTrue();
-        // Tokens live as short as they can, so that every test of some seconds sees new ones.
-        server = new SecuredServer("secured", "--token-life", "6s", "--watermark-period", "1s");
-    }
-
-    @AfterAll
-    static void end() {
-        if (server != null) {
-            server.close();
-        }
-    }
-
-    @AfterEach
-    void close() {
-        clients.forEach(Client::close);
-    }
-
-    private Client client(String user) {
-        return client(server.as(user));
-    }
-
-    private Client client(ClientConfig config) {
-        Client client = new Client(server.process(), scope, config);
-        clients.push(client);
-        return client;
-    }
-
-    private static String named(String kind) {
-        return kind + "-" + ++number;
-    }
-
-    private static String stream(String scope, String stream) {
-        return "prn::/scope:" + scope + "/stream:" + stream;
-    }
-
+@DisplayName("Permissions")
+class PermissionsTest extends SecuredCases {
     @Case({"SEC-01"})
     void whoHasAllRightsDoesEverything() throws Exception {
         Client admin = client(SecuredServer.ADMIN);
@@ -135,32 +73,6 @@ class SecurityTest {
             transaction.commit();
         }
         assertThat(admin.readAll(3, "t")).containsExactly("a", "b", "c");
-    }
-
-    @Case({"SEC-02", "SEC-12", "SEC-13", "SEC-14", "SEC-15"})
-    void othersAreToldThatTheyAreNotKnown() {
-        assertRefused(server.anonymous().build(), "the client has sent none");
-        for (Credentials wrong : List.of(
-                new DefaultCredentials("wrong", SecuredServer.ADMIN),
-                new DefaultCredentials(SecuredServer.ADMIN, "nobody"),
-                SecuredServer.credentials("Basic", () -> "???"),
-                SecuredServer.credentials(
-                        "Basic", () -> Base64.getEncoder().encodeToString("root".getBytes(StandardCharsets.UTF_8))),
-                SecuredServer.credentials("basic", () -> "cm9vdDpyb290"),
-                SecuredServer.credentials("Foo", () -> "bar"))) {
-            assertRefused(server.anonymous().credentials(wrong).build(), "Authentication failed");
-        }
-    }
-
-    private static void assertRefused(ClientConfig config, String message) {
-        try (StreamManager streams = StreamManager.create(config)) {
-            assertThatThrownBy(() -> streams.createScope("x"))
-                    .isInstanceOfSatisfying(StatusRuntimeException.class, refused -> {
-                        assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.UNAUTHENTICATED);
-                        assertThat(String.valueOf(refused.getTrailers())).doesNotContain("authorization");
-                    })
-                    .hasMessageContaining(message);
-        }
     }
 
     @Case({"SEC-03", "SEC-16", "SEC-22", "SEC-26"})
@@ -212,19 +124,6 @@ class SecurityTest {
                         "k", KeyValueTableClientConfiguration.builder().build()))) {
             assertStatus(Status.Code.PERMISSION_DENIED, call);
         }
-    }
-
-    @Case({"SEC-09"})
-    void passwordsHaveAnyLetters() {
-        String user = named("any");
-        String password = "p:\u00e4\u6771";
-        server.putWithPassword(user, password, "prn::/,READ_UPDATE");
-        assertThat(client(server.anonymous()
-                                .credentials(new DefaultCredentials(password, user))
-                                .build())
-                        .streams()
-                        .createScope(named("x")))
-                .isTrue();
     }
 
     @Case({"LST-07", "SEC-23", "SEC-24", "SEC-37"})
@@ -503,19 +402,6 @@ class SecurityTest {
         }
     }
 
-    @Case({"SEC-42"})
-    void httpAsksToo() {
-        client(SecuredServer.ADMIN).stream("t", 1);
-        String user = named("rest");
-        server.put(user, stream(scope, "t") + ",READ");
-        assertThat(server.get("/v1/scopes/" + scope + "/streams/t", null)).isEqualTo(401);
-        assertThat(server.get("/v1/scopes/" + scope + "/streams/t", "nobody")).isEqualTo(401);
-        assertThat(server.get("/v1/scopes/" + scope + "/streams/t", user)).isEqualTo(200);
-        assertThat(server.get("/v1/scopes/" + scope, user)).isEqualTo(403);
-        assertThat(server.get("/v1/health/liveness", null)).isEqualTo(200);
-        assertThat(server.get("/v1/health/details", user)).isEqualTo(403);
-    }
-
     /** The client gives up a page that is empty, but for the last one. */
     @Case("SEC-25")
     void oneOfManyStreamsIsFound() {
@@ -533,22 +419,6 @@ class SecurityTest {
         String user = named("one");
         server.put(user, "prn::/scope:" + scope + ",READ", stream(scope, "t") + ",READ");
         assertThat(client(user).streams().listStreams(scope)).toIterable().containsExactly(Stream.of(scope, "t"));
-    }
-
-    @Case("SEC-39")
-    void damagedLinesOfAccountsHurtNobodyElse() {
-        String halved = named("halved");
-        String partly = named("partly");
-        server.put(partly, "prn::/ READ", "prn::/,READ_UPDATE");
-        server.putText("");
-        server.putText(halved + ":353030303a00:prn::*,READ");
-        server.putText("nobody");
-        String last = named("last");
-        server.put(last, "prn::/,READ_UPDATE");
-        assertThat(client(last).streams().createScope(named("x"))).isTrue();
-        assertThat(client(partly).streams().createScope(named("x"))).isTrue();
-        assertThat(server.process().logged())
-                .contains(halved + " cannot log in", "prn::/ READ", "there is no account in it");
     }
 
     /** As clients up to 0.8, and those in Rust and Python: they do not say what they want a token for. */
@@ -578,40 +448,6 @@ class SecurityTest {
         }
     }
 
-    /** In processes of their own: system properties and the environment are those of all clients of a process. */
-    @Case({"SEC-10", "SEC-11"})
-    void credentialsComeFromTheSurroundings() throws Exception {
-        String admin = Base64.getEncoder().encodeToString("root:root".getBytes(StandardCharsets.UTF_8));
-        List<String> both = List.of("-Dpravega.client.auth.method=Basic", "-Dpravega.client.auth.token=" + admin);
-        assertThat(createScopeElsewhere(both)).contains("created true");
-        List<String> absent = List.of("-Dpravega.client.auth.method=Nobody", "-Dpravega.client.auth.loadDynamic=true");
-        assertThat(createScopeElsewhere(absent)).contains("refused UNAUTHENTICATED");
-    }
-
-    private static String createScopeElsewhere(List<String> properties) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path")));
-        command.addAll(properties);
-        command.addAll(List.of(
-                ScopeProgram.class.getName(),
-                server.process().controller().toString(),
-                server.process().trust(),
-                named("x")));
-        ProcessBuilder builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD);
-        // Of a user who does not exist, so that it shows who wins.
-        if (properties.get(0).endsWith("=Basic")) {
-            builder.environment().put("pravega_client_auth_method", "Basic");
-            builder.environment().put("pravega_client_auth_token", "bm9ib2R5Om5vYm9keQ==");
-        }
-        Process process = builder.start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        process.waitFor();
-        return output;
-    }
-
     /** It makes tables that belong to no stream, by itself at the store. */
     @Case("SEC-41")
     void theSchemaRegistryNeedsNoMoreThanItsOwnScope() {
@@ -633,12 +469,5 @@ class SecurityTest {
         assertThat(restarted.listSchemas("n", "g").join())
                 .extracting(SchemaWithVersion::getSchemaInfo)
                 .containsExactly(schema);
-    }
-
-    /** After all others. */
-    @Case("SEC-61")
-    @Order(Integer.MAX_VALUE)
-    void nothingSecretIsSaid() {
-        server.assertKeepsSecrets();
     }
 }

@@ -1,0 +1,124 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.pravega.client.ClientConfig;
+import io.pravega.client.admin.StreamManager;
+import io.pravega.shared.security.auth.Credentials;
+import io.pravega.shared.security.auth.DefaultCredentials;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import org.junit.jupiter.api.DisplayName;
+
+@DisplayName("Authentication")
+class AuthenticationTest extends SecuredCases {
+    @Case({"SEC-02", "SEC-12", "SEC-13", "SEC-14", "SEC-15"})
+    void othersAreToldThatTheyAreNotKnown() {
+        assertRefused(server.anonymous().build(), "the client has sent none");
+        for (Credentials wrong : List.of(
+                new DefaultCredentials("wrong", SecuredServer.ADMIN),
+                new DefaultCredentials(SecuredServer.ADMIN, "nobody"),
+                SecuredServer.credentials("Basic", () -> "???"),
+                SecuredServer.credentials(
+                        "Basic", () -> Base64.getEncoder().encodeToString("root".getBytes(StandardCharsets.UTF_8))),
+                SecuredServer.credentials("basic", () -> "cm9vdDpyb290"),
+                SecuredServer.credentials("Foo", () -> "bar"))) {
+            assertRefused(server.anonymous().credentials(wrong).build(), "Authentication failed");
+        }
+    }
+
+    private static void assertRefused(ClientConfig config, String message) {
+        try (StreamManager streams = StreamManager.create(config)) {
+            assertThatThrownBy(() -> streams.createScope("x"))
+                    .isInstanceOfSatisfying(StatusRuntimeException.class, refused -> {
+                        assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.UNAUTHENTICATED);
+                        assertThat(String.valueOf(refused.getTrailers())).doesNotContain("authorization");
+                    })
+                    .hasMessageContaining(message);
+        }
+    }
+
+    @Case({"SEC-09"})
+    void passwordsHaveAnyLetters() {
+        String user = named("any");
+        String password = "p:\u00e4\u6771";
+        server.putWithPassword(user, password, "prn::/,READ_UPDATE");
+        assertThat(client(server.anonymous()
+                                .credentials(new DefaultCredentials(password, user))
+                                .build())
+                        .streams()
+                        .createScope(named("x")))
+                .isTrue();
+    }
+
+    @Case({"SEC-42"})
+    void httpAsksToo() {
+        client(SecuredServer.ADMIN).stream("t", 1);
+        String user = named("rest");
+        server.put(user, stream(scope, "t") + ",READ");
+        assertThat(server.get("/v1/scopes/" + scope + "/streams/t", null)).isEqualTo(401);
+        assertThat(server.get("/v1/scopes/" + scope + "/streams/t", "nobody")).isEqualTo(401);
+        assertThat(server.get("/v1/scopes/" + scope + "/streams/t", user)).isEqualTo(200);
+        assertThat(server.get("/v1/scopes/" + scope, user)).isEqualTo(403);
+        assertThat(server.get("/v1/health/liveness", null)).isEqualTo(200);
+        assertThat(server.get("/v1/health/details", user)).isEqualTo(403);
+    }
+
+    @Case("SEC-39")
+    void damagedLinesOfAccountsHurtNobodyElse() {
+        String halved = named("halved");
+        String partly = named("partly");
+        server.put(partly, "prn::/ READ", "prn::/,READ_UPDATE");
+        server.putText("");
+        server.putText(halved + ":353030303a00:prn::*,READ");
+        server.putText("nobody");
+        String last = named("last");
+        server.put(last, "prn::/,READ_UPDATE");
+        assertThat(client(last).streams().createScope(named("x"))).isTrue();
+        assertThat(client(partly).streams().createScope(named("x"))).isTrue();
+        assertThat(server.process().logged())
+                .contains(halved + " cannot log in", "prn::/ READ", "there is no account in it");
+    }
+
+    /** In processes of their own: system properties and the environment are those of all clients of a process. */
+    @Case({"SEC-10", "SEC-11"})
+    void credentialsComeFromTheSurroundings() throws Exception {
+        String admin = Base64.getEncoder().encodeToString("root:root".getBytes(StandardCharsets.UTF_8));
+        List<String> both = List.of("-Dpravega.client.auth.method=Basic", "-Dpravega.client.auth.token=" + admin);
+        assertThat(createScopeElsewhere(both)).contains("created true");
+        List<String> absent = List.of("-Dpravega.client.auth.method=Nobody", "-Dpravega.client.auth.loadDynamic=true");
+        assertThat(createScopeElsewhere(absent)).contains("refused UNAUTHENTICATED");
+    }
+
+    private String createScopeElsewhere(List<String> properties) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path")));
+        command.addAll(properties);
+        command.addAll(List.of(
+                ScopeProgram.class.getName(),
+                server.process().controller().toString(),
+                server.process().trust(),
+                named("x")));
+        ProcessBuilder builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD);
+        // Of a user who does not exist, so that it shows who wins.
+        if (properties.get(0).endsWith("=Basic")) {
+            builder.environment().put("pravega_client_auth_method", "Basic");
+            builder.environment().put("pravega_client_auth_token", "bm9ib2R5Om5vYm9keQ==");
+        }
+        Process process = builder.start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        process.waitFor();
+        return output;
+    }
+}

@@ -1,0 +1,78 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.compatibility;
+
+import static org.assertj.core.api.Assumptions.assumeThat;
+
+import io.pravega.client.ClientConfig;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/** Cases that share a server with access control, one for each class, and have a scope each. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+abstract class SecuredCases {
+    private static final AtomicInteger NUMBER = new AtomicInteger();
+
+    final Deque<Client> clients = new ArrayDeque<>();
+    SecuredServer server;
+    String scope;
+
+    @BeforeAll
+    void start() {
+        assumeThat(Server.isHeadrace()).isTrue();
+        // Tokens live as short as they can, so that every test of some seconds sees new ones.
+        server = new SecuredServer(getClass().getSimpleName(), "--token-life", "6s", "--watermark-period", "1s");
+    }
+
+    @AfterAll
+    void end() {
+        if (server != null) {
+            server.close();
+        }
+    }
+
+    @BeforeEach
+    void nameScope() {
+        scope = named("sec");
+    }
+
+    @AfterEach
+    void close() {
+        clients.forEach(Client::close);
+        clients.clear();
+    }
+
+    Client client(String user) {
+        return client(server.as(user));
+    }
+
+    Client client(ClientConfig config) {
+        Client client = new Client(server.process(), scope, config);
+        clients.push(client);
+        return client;
+    }
+
+    static String named(String kind) {
+        return kind + "-" + NUMBER.incrementAndGet();
+    }
+
+    static String stream(String scope, String stream) {
+        return "prn::/scope:" + scope + "/stream:" + stream;
+    }
+
+    /** After all others. */
+    @Case("SEC-61")
+    @Order(Integer.MAX_VALUE)
+    void nothingSecretIsSaid() {
+        server.assertKeepsSecrets();
+    }
+}
