@@ -1,11 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
+import io.headrace.connector.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -71,9 +70,9 @@ public final class FlinkProcesses implements AutoCloseable {
     private FlinkProcesses(Path folder, boolean hasConnector, int taskManagers, int slots) throws IOException {
         this.folder = folder;
         this.classPath = classPath(hasConnector ? Stream.of(connector(), testClasses()) : Stream.empty());
-        this.restPort = freePort();
+        this.restPort = FreePorts.next();
         Files.createDirectories(folder.resolve("conf"));
-        Files.write(folder.resolve("conf/config.yaml"), settings(freePort(), slots));
+        Files.write(folder.resolve("conf/config.yaml"), settings(FreePorts.next(), slots));
         Files.writeString(folder.resolve("conf/logback.xml"), LOGGING);
         this.replacements = MAX_REPLACEMENTS;
         this.jobManager = launchJobManager();
@@ -138,12 +137,6 @@ public final class FlinkProcesses implements AutoCloseable {
 
     private Path checkpoints() {
         return folder.resolve("checkpoints");
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 
     private Process launchJobManager() {

@@ -1,10 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
+import io.headrace.connector.FreePorts;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,7 +25,7 @@ final class TwoNodes implements AutoCloseable {
     private final List<Process> nodes = new ArrayList<>();
     private int killed;
 
-    private TwoNodes(Path folder) throws IOException {
+    private TwoNodes(Path folder) {
         this.folder = folder;
         this.zooKeeper = "127.0.0.1:" + freePort();
     }
@@ -44,10 +43,8 @@ final class TwoNodes implements AutoCloseable {
         return cluster;
     }
 
-    private static String freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return String.valueOf(socket.getLocalPort());
-        }
+    private static String freePort() {
+        return String.valueOf(FreePorts.next());
     }
 
     private Process launchNode(int node) throws IOException {

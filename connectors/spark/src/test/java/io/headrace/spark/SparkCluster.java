@@ -1,11 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
+import io.headrace.connector.FreePorts;
 import io.headrace.connector.ProcessTree;
 import io.reactivex.rxjava3.core.Flowable;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +21,7 @@ final class SparkCluster implements AutoCloseable {
 
     /** @param folder for logs and the executors' files */
     SparkCluster(Path folder) throws IOException {
-        int port = freePort();
+        int port = FreePorts.next();
         master = "spark://127.0.0.1:" + port;
         manager = SparkProcess.start(
                 folder,
@@ -50,12 +49,6 @@ final class SparkCluster implements AutoCloseable {
                     "--work-dir",
                     folder.resolve("work").toString(),
                     master));
-        }
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
         }
     }
 
