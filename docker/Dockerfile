@@ -1,10 +1,12 @@
 # At the top of the source tree: docker build -f docker/Dockerfile -t headrace .
+# For both processors: docker buildx build --platform linux/amd64,linux/arm64 -f docker/Dockerfile -t REGISTRY/headrace --push .
 # Every command works: docker run --rm headrace --help
 #
 # docker/test runs this image, but with another base, and with a distribution that was built outside: the first stage and the
-# base images themselves are untested, and so are processors other than x86-64.
+# base images themselves are untested. The image for ARM has run in an emulator only.
 
-FROM maven:3.9-eclipse-temurin-17 AS build
+# What it makes suits both processors, so it need not be emulated.
+FROM --platform=$BUILDPLATFORM maven:3.9-eclipse-temurin-17 AS build
 WORKDIR /headrace
 COPY . .
 RUN --mount=type=cache,target=/root/.m2 \

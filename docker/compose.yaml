@@ -4,6 +4,7 @@
 # docker compose exec headrace headrace --help      any command, as the administrator
 # docker compose --profile observe up --wait        the same server, with a dashboard: http://localhost:3000/d/headrace
 # docker compose up --wait node-1 node-2            a cluster in its place: tls://localhost:9190 and tls://localhost:9290
+# docker compose up --wait --build                  upgrades the server to the version of this source tree; its data stays
 # docker compose --profile '*' down --volumes       stops everything and forgets all data
 #
 # Clients need an account, and the authority that the server has made. For programs on this machine:

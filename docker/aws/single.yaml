@@ -1,7 +1,7 @@
 # One Headrace server on AWS. docs/aws.md says how to start it, and what it costs.
 #
 # docker/test checks this template with AWS's own validator, creates it in an emulator, and boots its instance with the real
-# cloud-init and systemd, loses it, and boots the next one. Untested is AWS itself: signals and roll-back, conditions of
+# cloud-init and systemd, updates the stack, and boots the next one. Untested is AWS itself: signals and roll-back, conditions of
 # rights, alarms, snapshots, Amazon Linux, and processors of ARM.
 AWSTemplateFormatVersion: "2010-09-09"
 Description: One Headrace server, whose disk, name and administrator outlive its instance

@@ -29,7 +29,8 @@ emulate() {
 
 # stack TEMPLATE PARAMETER=VALUE...   creates the stack "one" of this release
 stack() {
-  local template=$1 parameter parameters=() release
+  local template=$1 parameter release
+  parameters=() # an update needs them again
   shift
   release=$(echo /source/packaging/target/release/headrace-*-linux-*.tar.gz)
   aws s3 mb s3://releases
@@ -40,6 +41,19 @@ stack() {
   aws cloudformation create-stack --stack-name one --capabilities CAPABILITY_IAM --template-body "file://$template" \
     --parameters "${parameters[@]}"
   aws cloudformation wait stack-create-complete --stack-name one
+  describe
+}
+# update TEMPLATE RELEASE   gives the stack another archive
+update() {
+  # The emulator updates only what has changed itself: see findings/moto-update-ignores-sub.sh.
+  sed 's/^    Type: AWS::EC2::LaunchTemplate$/&\n    Metadata: {Updated: true}/' "$1" >/tmp/updated.yaml
+  aws cloudformation update-stack --stack-name one --capabilities CAPABILITY_IAM --template-body file:///tmp/updated.yaml \
+    --parameters "${parameters[@]/"s3://releases/headrace.tar.gz"/$2}"
+  aws cloudformation wait stack-update-complete --stack-name one
+  describe
+}
+# Notes the resources of the stack, and what its instances are to run.
+describe() {
   # Asked once: each call of aws takes a second of a processor.
   aws cloudformation describe-stack-resources --stack-name one --query 'StackResources[].[LogicalResourceId, PhysicalResourceId]' \
     --output text >/out/resources

@@ -93,7 +93,7 @@ person() {
 # Writes in the background, from event FIRST on, until written is called: writes FIRST PER_SECOND. That sets $next, the number of all
 # events, and $slowest, the time of the slowest acknowledgement.
 writes() {
-  rm -f /tmp/until
+  rm -f /tmp/until /out/writer.log
   first=$1
   UNTIL=/tmp/until client write events "$1" 100 "$2" >/out/writer.log 2>&1 &
   writer=$!
@@ -112,17 +112,10 @@ docker_engine() {
   await docker info
 }
 
-# The image of the Dockerfile as it is. Without a registry its base comes from Debian, and the distribution from outside.
-image() {
-  local lock
-  exec {lock}>/images/lock # of another test, which may be making it
-  flock "$lock"
-  if [ -f /images/headrace.tar ]; then
-    flock -u "$lock"
-    docker load -q -i /images/headrace.tar
-    return
-  fi
-  docker import /cache/jre.tar eclipse-temurin:17-jre-noble
+# build_image BASE [--platform NAME]   by the Dockerfile as it is. Without a registry its base comes from Debian, and the distribution from
+# outside.
+build_image() {
+  docker import "${@:2}" "$1" eclipse-temurin:17-jre-noble
   mkdir -p /root/build/headrace/server/target
   cp -a /images/headrace /root/build/headrace/server/target/
   # The Dockerfile has only these two of RocksDB's libraries put into the distribution.
@@ -134,9 +127,35 @@ with zipfile.ZipFile(sys.argv[1]) as jar, zipfile.ZipFile("/root/jar", "w", zipf
             smaller.writestr(entry, jar.read(entry))
 os.replace("/root/jar", sys.argv[1])
 END
-  docker build --progress plain -f /source/docker/Dockerfile --build-context build=/root/build -t headrace /source >/out/build.log 2>&1 ||
+  docker build "${@:2}" --progress plain -f /source/docker/Dockerfile --build-context build=/root/build -t headrace /source >/out/build.log 2>&1 ||
     { tail -n 40 /out/build.log; return 1; }
+}
+
+# Gives this machine the image headrace, which is built once for all tests.
+image() {
+  local lock
+  exec {lock}>/images/lock # of another test, which may be making it
+  flock "$lock"
+  if [ -f /images/headrace.tar ]; then
+    flock -u "$lock"
+    docker load -q -i /images/headrace.tar
+    return
+  fi
+  build_image /cache/jre.tar
   docker save -o /images/new headrace
   mv /images/new /images/headrace.tar
   flock -u "$lock"
+}
+
+# former_image ENGINE FROM TAG   makes an image that runs the last version, in /former, in place of this one
+former_image() {
+  printf 'FROM %s\nCOPY . /opt/former\nENTRYPOINT ["/opt/former/headrace"]\n' "$2" >/root/Dockerfile.former
+  "$1" build --network none -q -f /root/Dockerfile.former -t "$3" /former
+}
+
+# runs FOLDER   whether the server on this machine says that it has the version which is in a folder
+runs() {
+  local version
+  version=$("$1/headrace" --version)
+  curl -fsk -u "admin:$(cat "$HEADRACE_PASSWORD_FILE")" https://localhost:10081/health | grep -E "\"version\" ?: ?\"${version##* }\""
 }
