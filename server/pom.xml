@@ -201,11 +201,11 @@
             </goals>
             <configuration>
               <target xmlns:unless="ant:unless">
-                <!-- Each gets its name when it is whole: a build may be interrupted. -->
+                <!-- Each gets its name when it is whole: a build may be interrupted. Without an encoding its bytes depend on the locale. -->
                 <property name="rocksdb" location="${distribution}/lib/rocksdbjni-${rocksdb.version}.jar"/>
                 <uptodate property="rocksdb.there" srcfile="${org.rocksdb:rocksdbjni:jar}" targetfile="${rocksdb}"/>
                 <sequential unless:set="rocksdb.there">
-                  <zip destfile="${rocksdb}.new" modificationtime="${entries.time}">
+                  <zip destfile="${rocksdb}.new" encoding="UTF-8" modificationtime="${entries.time}">
                     <zipfileset src="${org.rocksdb:rocksdbjni:jar}" includes="META-INF/**,org/**,${rocksdb.libraries}"/>
                   </zip>
                   <move file="${rocksdb}.new" tofile="${rocksdb}"/>
@@ -213,7 +213,7 @@
                 <property name="druid" location="${distribution}/lib/druid-processing-${druid.version}-tests.jar"/>
                 <uptodate property="druid.there" srcfile="${org.apache.druid:druid-processing:jar:tests}" targetfile="${druid}"/>
                 <sequential unless:set="druid.there">
-                  <zip destfile="${druid}.new" modificationtime="${entries.time}">
+                  <zip destfile="${druid}.new" encoding="UTF-8" modificationtime="${entries.time}">
                     <zipfileset src="${org.apache.druid:druid-processing:jar:tests}" includes="META-INF/**,wikipedia/wikiticker-*"/>
                   </zip>
                   <move file="${druid}.new" tofile="${druid}"/>
