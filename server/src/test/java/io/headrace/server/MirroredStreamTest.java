@@ -203,7 +203,8 @@ final class MirroredStreamTest {
                 .blockingAwait();
         until(() -> {
             writer.write("k", "last").ignoreElement().blockingAwait();
-            return !readAll().contains("copied");
+            // Not by reading: retention may overtake a reader.
+            return admin.head(STREAM).blockingGet().offsets().getOrDefault(LOW, START) > START;
         });
     }
 
