@@ -63,6 +63,17 @@
       </exclusions>
     </dependency>
     <dependency>
+      <groupId>io.headrace</groupId>
+      <artifactId>headrace-testkit</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>io.pravega</groupId>
       <artifactId>pravega-client</artifactId>
       <version>${pravega.version}</version>
@@ -116,7 +127,7 @@
     <!-- From a real Pravega to Headrace while the mirror is killed ten times. Pravega binds all addresses, so this runs in a network
          namespace of its own:
          mvn -f compatibility/reference/pom.xml prepare-package && mvn package -DskipTests -pl server -am &&
-         unshare -Urn sh -c 'ip link set lo up && mvn -o verify -Pmove -pl compatibility -Dtest=MoveTest' -->
+         unshare -Urn sh -c 'ip link set lo up && mvn -o verify -Pmove -pl compatibility -am -DskipTests -Dcompat.skip=false -Dtest=MoveTest' -->
     <profile>
       <id>move</id>
       <build>

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import io.headrace.testkit.net.TestPorts;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,7 +27,7 @@ final class ClusterProcesses implements Server {
         this.logs = logs;
         this.data = Directories.temporary(name);
         this.ports =
-                Stream.generate(Ports::next).limit(2 + NODES * PORTS.size()).toList();
+                Stream.generate(TestPorts::next).limit(2 + NODES * PORTS.size()).toList();
     }
 
     /** Starts everything; returns when it serves. */

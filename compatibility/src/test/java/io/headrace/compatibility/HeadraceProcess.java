@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import io.headrace.testkit.net.TestPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -41,7 +42,7 @@ final class HeadraceProcess implements Server {
     }
 
     private static String port() {
-        return Integer.toString(Ports.next());
+        return Integer.toString(TestPorts.next());
     }
 
     /** @param options settings beside data directory and ports, as on the command line */

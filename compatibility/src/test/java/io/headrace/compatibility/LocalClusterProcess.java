@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import io.headrace.testkit.net.TestPorts;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,7 +16,7 @@ final class LocalClusterProcess implements Server {
     private final Path data;
     private final Path log;
     private final List<String> command;
-    private final int controllerPort = Ports.next(NODES);
+    private final int controllerPort = TestPorts.next(NODES);
     private ChildProcess process;
 
     private LocalClusterProcess(String name, Path launcher, Path log, List<String> options) {
@@ -30,9 +31,9 @@ final class LocalClusterProcess implements Server {
                 "--controller-port",
                 Integer.toString(controllerPort),
                 "--store-port",
-                Integer.toString(Ports.next(NODES)),
+                Integer.toString(TestPorts.next(NODES)),
                 "--http-port",
-                Integer.toString(Ports.next(NODES))));
+                Integer.toString(TestPorts.next(NODES))));
         command.addAll(options);
         this.process = launch();
     }

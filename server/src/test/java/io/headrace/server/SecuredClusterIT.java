@@ -3,8 +3,8 @@ package io.headrace.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.persistence.ensemble.TestPorts;
 import io.headrace.security.Certificates;
+import io.headrace.testkit.net.TestPorts;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -283,7 +283,7 @@ final class SecuredClusterIT {
     }
 
     private static List<Integer> freePorts(int number) {
-        return Stream.generate(new TestPorts()::next).limit(number).toList();
+        return Stream.generate(TestPorts::next).limit(number).toList();
     }
 
     /** Returns when a port has hung up on a stranger who does not encrypt, one without a certificate, and one with a foreign one. */

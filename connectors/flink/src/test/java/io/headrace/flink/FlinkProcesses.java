@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-import io.headrace.connector.FreePorts;
+import io.headrace.testkit.net.TestPorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -70,9 +70,9 @@ public final class FlinkProcesses implements AutoCloseable {
     private FlinkProcesses(Path folder, boolean hasConnector, int taskManagers, int slots) throws IOException {
         this.folder = folder;
         this.classPath = classPath(hasConnector ? Stream.of(connector(), testClasses()) : Stream.empty());
-        this.restPort = FreePorts.next();
+        this.restPort = TestPorts.next();
         Files.createDirectories(folder.resolve("conf"));
-        Files.write(folder.resolve("conf/config.yaml"), settings(FreePorts.next(), slots));
+        Files.write(folder.resolve("conf/config.yaml"), settings(TestPorts.next(), slots));
         Files.writeString(folder.resolve("conf/logback.xml"), LOGGING);
         this.replacements = MAX_REPLACEMENTS;
         this.jobManager = launchJobManager();

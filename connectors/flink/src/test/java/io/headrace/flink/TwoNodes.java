@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-import io.headrace.connector.FreePorts;
+import io.headrace.testkit.net.TestPorts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -44,7 +44,7 @@ final class TwoNodes implements AutoCloseable {
     }
 
     private static String freePort() {
-        return String.valueOf(FreePorts.next());
+        return String.valueOf(TestPorts.next());
     }
 
     private Process launchNode(int node) throws IOException {

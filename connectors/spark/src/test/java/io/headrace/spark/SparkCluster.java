@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
-import io.headrace.connector.FreePorts;
 import io.headrace.connector.ProcessTree;
+import io.headrace.testkit.net.TestPorts;
 import io.reactivex.rxjava3.core.Flowable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ final class SparkCluster implements AutoCloseable {
 
     /** @param folder for logs and the executors' files */
     SparkCluster(Path folder) throws IOException {
-        int port = FreePorts.next();
+        int port = TestPorts.next();
         master = "spark://127.0.0.1:" + port;
         manager = SparkProcess.start(
                 folder,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.testkit.net.TestPorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -86,7 +87,7 @@ final class BookieMemberTest {
 
     @Test
     void listensOnItsAddressOnly() throws Exception {
-        int port = new TestPorts().next();
+        int port = TestPorts.next();
         try (BookieMember bookie = start(directory.resolve("listening"), port)) {
             assertThat(bookie).isNotNull();
             assertThatCode(() -> connect(address(1), port)).doesNotThrowAnyException();

@@ -4,6 +4,7 @@ package io.headrace.persistence.ensemble;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.testkit.net.TestPorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -34,7 +35,7 @@ final class ZooKeeperMemberTest {
         writeHistory(directory);
         Path files = directory.resolve("version-2");
         assertThat(files).isDirectoryContaining("glob:**/snapshot.1").isDirectoryContaining("glob:**/log.1");
-        int port = new TestPorts().next();
+        int port = TestPorts.next();
         ZooKeeperMember.start(
                 directory, InetAddress.getLoopbackAddress(), port, 1, Map.of(), Optional.empty(), reason -> {});
         while (Files.exists(files.resolve("snapshot.1")) || Files.exists(files.resolve("log.1"))) {

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceClient;
-import io.headrace.persistence.ensemble.TestPorts;
 import io.headrace.server.ServerProcess;
 import io.headrace.server.cluster.Link.Line;
 import io.headrace.server.cluster.Party.Kind;
+import io.headrace.testkit.net.TestPorts;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.headrace.verticles.zookeeper.ClusterException;
@@ -50,7 +50,6 @@ final class TestCluster implements AutoCloseable {
     private final Path directory;
     private final Network network;
     private final List<String> settingsOfNodes;
-    private final TestPorts ports = new TestPorts();
     private final Map<Party, List<Integer>> portsOf;
     private @Nullable ClusterAdmin admin;
     private final Map<Party, ServerProcess> processes = new TreeMap<>((one, other) -> one.index() - other.index());
@@ -71,7 +70,7 @@ final class TestCluster implements AutoCloseable {
                 };
         List<Integer> chosen = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            chosen.add(ports.next());
+            chosen.add(TestPorts.next());
         }
         return chosen;
     }

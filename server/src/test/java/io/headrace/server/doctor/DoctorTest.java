@@ -3,12 +3,12 @@ package io.headrace.server.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.persistence.ensemble.TestPorts;
 import io.headrace.security.Certificates;
 import io.headrace.server.TestServer;
 import io.headrace.server.doctor.Finding.Level;
 import io.headrace.server.settings.Quorums;
 import io.headrace.server.settings.Settings;
+import io.headrace.testkit.net.TestPorts;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.net.Endpoint;
@@ -181,7 +181,7 @@ final class DoctorTest {
             ListenChecks.run(settings("roles", "gateway", "store-port", port, "controller-port", port), true, findings);
             assertThat(findings.isHealthy()).as(findings.toTable()).isTrue();
         }
-        String free = Integer.toString(new TestPorts().next());
+        String free = Integer.toString(TestPorts.next());
         ListenChecks.run(settings("store-port", free, "http-port", free), false, findings);
         found(Level.PROBLEM, "http port", "is another port of this server, too");
     }
@@ -226,9 +226,8 @@ final class DoctorTest {
 
     @Test
     void aServerThatSendsClientsElsewhere() throws Exception {
-        TestPorts ports = new TestPorts();
-        int closed = ports.next();
-        int open = ports.next();
+        int closed = TestPorts.next();
+        int open = TestPorts.next();
         Endpoint controller = new Endpoint("127.0.0.1", open);
         ClientChecks.run(new Endpoint("127.0.0.1", closed), Optional.empty(), findings);
         found(Level.PROBLEM, "controller", "refused");

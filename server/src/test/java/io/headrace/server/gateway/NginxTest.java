@@ -4,7 +4,7 @@ package io.headrace.server.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.headrace.persistence.ensemble.TestPorts;
+import io.headrace.testkit.net.TestPorts;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -69,7 +69,7 @@ final class NginxTest extends GatewayTest {
                 .findFirst();
         assumeTrue(program.isPresent(), "nginx is not installed: apt-get install nginx-light");
         while (true) {
-            String address = "127.0.0.1:" + new TestPorts().next();
+            String address = "127.0.0.1:" + TestPorts.next();
             Path settings = Files.writeString(
                     directory.resolve("nginx.conf"), """
                     daemon off;

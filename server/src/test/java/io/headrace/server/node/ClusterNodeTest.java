@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.persistence.ensemble.TestEnsemble;
-import io.headrace.persistence.ensemble.TestPorts;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
+import io.headrace.testkit.net.TestPorts;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.Role;
@@ -61,7 +61,7 @@ final class ClusterNodeTest {
     /** Tried one after the other they are free, and the later one would be said to be another program's. */
     @Test
     void portsOfOneNumberAreToldFromThoseOfOtherPrograms(@TempDir Path directory) throws Exception {
-        String port = Integer.toString(new TestPorts().next());
+        String port = Integer.toString(TestPorts.next());
         assertRefused(
                 directory, Map.of("controller-port", port, "bus-port", port), "--bus-port is " + port, "of its own");
     }

@@ -8,7 +8,6 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.persistence.ensemble.TestEnsemble;
-import io.headrace.persistence.ensemble.TestPorts;
 import io.headrace.server.Forwarder;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
@@ -17,7 +16,9 @@ import io.headrace.server.doctor.Findings;
 import io.headrace.server.launch.ClusterCommands;
 import io.headrace.server.ports.Addresses;
 import io.headrace.server.settings.Settings;
+import io.headrace.testkit.net.TestPorts;
 import io.headrace.verticles.cluster.ClusterView;
+import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.net.Endpoint;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.reactivex.rxjava3.core.Flowable;
@@ -32,11 +33,13 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -55,7 +58,6 @@ final class NodesTest {
     @TempDir
     Path directory;
 
-    private final TestPorts ports = new TestPorts();
     private String zooKeeper = "";
 
     /** A node that runs. */
@@ -96,7 +98,7 @@ final class NodesTest {
                 "session-timeout",
                 "4s"));
         for (String listener : LISTENERS) {
-            options.put(listener + "-port", Integer.toString(ports.next()));
+            options.put(listener + "-port", Integer.toString(TestPorts.next()));
         }
         return options;
     }
@@ -150,6 +152,43 @@ final class NodesTest {
                 assertThat(post(streams, newStream("a"))).isEqualTo(201);
                 assertThat(post(streams + "/a/events", "event")).isEqualTo(201);
             }
+        }
+    }
+
+    /** Load balancers must send no more clients, while writers that have not heard of the move yet must still be told. */
+    @Test
+    void aNodeThatEndsIsNotReadyButStillAnswersForASecond() throws Exception {
+        try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"))) {
+            zooKeeper = ensemble.connectString();
+            try (Node a = start(options("a"));
+                    Node b = start(options("b"));
+                    ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, 10_000)) {
+                awaitBalance();
+                long begun = System.nanoTime();
+                CompletableFuture<Void> ended = CompletableFuture.runAsync(b.server()::end);
+                while (admin.view().nodesThatAre(Role.STORE).stream()
+                        .anyMatch(node -> node.id().equals("b") && node.weight() > 0)) {
+                    TimeUnit.MILLISECONDS.sleep(10);
+                }
+                for (OptionalInt status = readiness(b); status.isPresent(); status = readiness(b)) {
+                    assertThat(status).hasValue(503);
+                    TimeUnit.MILLISECONDS.sleep(10);
+                }
+                assertThat(Duration.ofNanos(System.nanoTime() - begun)).isGreaterThan(Duration.ofSeconds(1));
+                ended.get();
+                assertThat(readiness(a)).isPresent();
+            }
+        }
+    }
+
+    /** Empty if the node does not answer. */
+    private static OptionalInt readiness(Node node) throws InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(URI.create(node.http() + "/health/ready"))
+                .build();
+        try {
+            return OptionalInt.of(HTTP.send(request, BodyHandlers.discarding()).statusCode());
+        } catch (IOException e) {
+            return OptionalInt.empty();
         }
     }
 

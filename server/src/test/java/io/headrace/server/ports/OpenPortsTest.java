@@ -4,11 +4,11 @@ package io.headrace.server.ports;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.headrace.persistence.ensemble.TestPorts;
 import io.headrace.server.Await;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
+import io.headrace.testkit.net.TestPorts;
 import io.vertx.core.AbstractVerticle;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -44,7 +44,7 @@ final class OpenPortsTest {
     /** Of HTTP/2: a hundred calls at a time. */
     private static final byte[] SETTINGS = {0, 0, 6, 4, 0, 0, 0, 0, 0, 0, 3, 0, 0, 0, 100};
 
-    private final int port = new TestPorts().next();
+    private final int port = TestPorts.next();
 
     private OpenPorts open() {
         return open(List.of(Settings.STORE_PORT));

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.compatibility;
+package io.headrace.testkit.net;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -8,29 +8,29 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 
 /**
- * Ports of servers that are killed and started again. None is given twice, and the system gives them to nobody: it does
- * that from 32768 on.
+ * Ports that stay free until a server listens there, and while it is down. None is given twice, and the system gives them to nobody: it
+ * does that from 32768 on.
  */
-final class Ports {
+public final class TestPorts {
     private static final int FIRST = 12_000;
     private static final int END = 32_000;
 
     private static int last = ThreadLocalRandom.current().nextInt(FIRST, END);
 
-    private Ports() {}
+    private TestPorts() {}
 
     /** A port that nobody has. */
-    static int next() {
+    public static int next() {
         return next(1);
     }
 
     /** The first of so many ports, one after the other, that nobody has. */
-    static synchronized int next(int count) {
+    public static synchronized int next(int count) {
         int first;
         do {
             first = last + count < END ? last + 1 : FIRST;
             last = first + count - 1;
-        } while (!IntStream.rangeClosed(first, last).allMatch(Ports::isFree));
+        } while (!IntStream.rangeClosed(first, last).allMatch(TestPorts::isFree));
         return first;
     }
 
