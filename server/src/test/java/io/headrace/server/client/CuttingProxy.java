@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Stands between clients and a port of the server, at the same port of another loopback address, and cuts all connections at once
@@ -37,6 +38,7 @@ final class CuttingProxy implements AutoCloseable {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<Socket> open = Collections.synchronizedList(new ArrayList<>());
     private final Set<Socket> silent = ConcurrentHashMap.newKeySet();
+    private final AtomicLong swallowed = new AtomicLong();
 
     // Guarded by this object.
     private final Random random = new Random(7);
@@ -98,6 +100,11 @@ final class CuttingProxy implements AutoCloseable {
         }
     }
 
+    /** How many bytes silent connections have not passed on. */
+    long swallowedBytes() {
+        return swallowed.get();
+    }
+
     private synchronized boolean isCut() {
         return isCut;
     }
@@ -144,6 +151,7 @@ final class CuttingProxy implements AutoCloseable {
             OutputStream out = to.getOutputStream();
             for (int read = in.read(piece); read >= 0; read = in.read(piece)) {
                 if (silent.contains(from)) {
+                    swallowed.addAndGet(read);
                     continue;
                 }
                 int passed = take(piece, read);
@@ -193,7 +201,7 @@ final class CuttingProxy implements AutoCloseable {
         return false;
     }
 
-    private void cutAll() {
+    void cutAll() {
         List<Socket> all;
         synchronized (open) {
             all = List.copyOf(open);

@@ -15,10 +15,12 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
+import io.headrace.client.WriterOptions;
 import io.headrace.server.Received;
 import io.headrace.server.TestServer;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
+import io.reactivex.rxjava3.observers.TestObserver;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
@@ -220,14 +222,32 @@ final class ReconnectTest {
         }
     }
 
+    /** Less would hold a writer back on slow disks and long links. */
+    @Test
+    void aWriterHasTwelveMegabytesInFlightForASegmentAndSendsThemAgain() {
+        StreamName stream = stream("window", 1);
+        int events = 24 << 10;
+        EventWriter<byte[]> writer = client.writer(
+                stream, Serializers.bytes(), WriterOptions.defaults().withMaxBytesInFlight(32 << 20));
+        writer.write(new byte[1]).ignoreElement().blockingAwait();
+        long before = proxy.swallowedBytes();
+        proxy.silence();
+
+        TestObserver<Void> written = writer.writeAll(Flowable.range(0, events).map(i -> new byte[1 << 10]))
+                .test();
+        ClientTest.await(() -> proxy.swallowedBytes() - before >= 12 << 20);
+        proxy.cutAll();
+        written.awaitDone(ClientTest.PATIENCE, TimeUnit.SECONDS).assertComplete();
+
+        assertThat(proxy.swallowedBytes() - before).isLessThan(16 << 20);
+        client.administration().sealStream(stream).blockingAwait();
+        assertThat(client.reader(stream, Serializers.bytes()).events().count().blockingGet())
+                .isEqualTo(1 + events);
+    }
+
     /** Probes are enough for that. */
     private static void cutOnce() {
         proxy.cut(1, 1);
-        Flowable.interval(20, TimeUnit.MILLISECONDS)
-                .filter(i -> proxy.cutsLeft() == 0)
-                .firstOrError()
-                .ignoreElement()
-                .timeout(ClientTest.PATIENCE, TimeUnit.SECONDS)
-                .blockingAwait();
+        ClientTest.await(() -> proxy.cutsLeft() == 0);
     }
 }
