@@ -27,7 +27,7 @@ public final class Channels {
     /** The name of the last handler, which is that of Vert.x. */
     private static final String HANDLER = "handler";
 
-    private static final int LINGER_SECONDS = 1;
+    private static final int SILENT_SECONDS = 1;
 
     private Channels() {}
 
@@ -142,7 +142,7 @@ public final class Channels {
      * peer might lose what it was sent last.
      */
     public static void closeWhenSilent(Channel channel) {
-        channel.pipeline().addFirst(new IdleStateHandler(LINGER_SECONDS, 0, 0));
+        channel.pipeline().addFirst(new IdleStateHandler(SILENT_SECONDS, 0, 0));
     }
 
     /**
