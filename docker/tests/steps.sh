@@ -107,6 +107,16 @@ written() {
   echo "wrote up to $next; the slowest acknowledgement took $slowest"
 }
 
+# balancer HOST:PORT HOST:PORT:HTTP_PORT...   starts a load balancer at the first address, as docs/runbooks.md has it, for controllers at the others
+balancer() {
+  local node
+  {
+    sed -n '/^    listen controllers/,/^      default-server/p' /source/docs/runbooks.md | sed "s/bind .*/bind $1/"
+    for node in "${@:2}"; do echo "server ${node//:/-} ${node%:*} port ${node##*:}"; done
+  } >/root/haproxy.cfg
+  haproxy -D -f /root/haproxy.cfg
+}
+
 docker_engine() {
   dockerd "$@" >>"/out/dockerd-$(hostname).log" 2>&1 &
   await docker info
@@ -149,7 +159,7 @@ image() {
 
 # former_image ENGINE FROM TAG   makes an image that runs the last version, in /former, in place of this one
 former_image() {
-  printf 'FROM %s\nCOPY . /opt/former\nENTRYPOINT ["/opt/former/headrace"]\n' "$2" >/root/Dockerfile.former
+  printf 'FROM %s\nCOPY . /opt/former\nENV PATH=/opt/former:$PATH\n' "$2" >/root/Dockerfile.former
   "$1" build --network none -q -f /root/Dockerfile.former -t "$3" /former
 }
 

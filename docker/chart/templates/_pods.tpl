@@ -1,6 +1,45 @@
-{{/* The name by which pods find each other: POD.RELEASE.NAMESPACE.svc */}}
+{{/* Where clients find the services. */}}
 {{- define "domain" -}}
-{{ .Release.Name }}.{{ .Release.Namespace }}.svc
+{{ .Values.outside.domain | default (printf "%s.svc" .Release.Namespace) }}
+{{- end }}
+
+{{/* An address that stays. Takes: root, ports (a map), outside (whether it is a load balancer), pod (the end of its name; without one, any
+     node that is ready).
+
+     A pod's service has the name of the pod. So that name leads to it from everywhere, and in the pod itself to its own address, on which
+     ZooKeeper must listen. */}}
+{{- define "service" -}}
+{{- $name := printf "%s-%s" .root.Release.Name (.pod | default "bootstrap") -}}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}{{ if .outside }}-outside{{ end }}
+  {{- if .outside }}
+  annotations:
+    external-dns.alpha.kubernetes.io/hostname: {{ $name }}.{{ .root.Values.outside.domain }}
+    {{- with .root.Values.outside.annotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  {{- end }}
+spec:
+  {{- if .outside }}
+  type: LoadBalancer
+  externalTrafficPolicy: Local
+  {{- with .root.Values.outside.sources }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
+  {{- end }}
+  {{- if .pod }}
+  publishNotReadyAddresses: true # a pod needs others before it is ready, and clients wait while it starts or hands over
+  selector: {statefulset.kubernetes.io/pod-name: {{ $name }}}
+  {{- else }}
+  selector: {app: {{ .root.Release.Name }}, part: node}
+  {{- end }}
+  ports:
+    {{- range $port, $number := .ports }}
+    - {name: {{ $port }}, port: {{ $number }}}
+    {{- end }}
 {{- end }}
 
 {{/* What all pods have in common. Takes: root, part (or ""), command (a list), environment (a map), container (its other fields), disk,
@@ -8,6 +47,7 @@
 {{- define "pods" -}}
 {{- $root := .root }}
 {{- $name := printf "%s-%s" $root.Release.Name .part | trimSuffix "-" }}
+{{- $serves := has .part (list "" "node") }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -27,9 +67,11 @@ spec:
     metadata:
       labels: {app: {{ $root.Release.Name }}, part: {{ .part | default "server" }}}
     spec:
-      {{- with $root.Values.serviceAccount }}
-      serviceAccountName: {{ . }}
+      {{- if and $serves $root.Values.serviceAccount }}
+      serviceAccountName: {{ $root.Values.serviceAccount }}
       {{- end }}
+      automountServiceAccountToken: false # nothing here calls Kubernetes
+      enableServiceLinks: false
       terminationGracePeriodSeconds: 60 # a node hands its partitions over
       securityContext:
         runAsNonRoot: true
@@ -41,7 +83,7 @@ spec:
         {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
         - maxSkew: 1
           topologyKey: {{ . }}
-          whenUnsatisfiable: ScheduleAnyway
+          whenUnsatisfiable: {{ $.part | empty | ternary "ScheduleAnyway" $root.Values.cluster.whenUnsatisfiable }}
           labelSelector:
             matchLabels: {app: {{ $root.Release.Name }}, part: {{ $.part | default "server" }}}
         {{- end }}
@@ -74,7 +116,12 @@ spec:
         - {name: tmp, emptyDir: {}}
         {{- if .part }}
         - name: security
-          secret: {secretName: {{ $root.Values.cluster.secret }}, defaultMode: 0440}
+          secret:
+            secretName: {{ $root.Values.cluster.secret }}
+            defaultMode: 0440
+            {{- if not $serves }}
+            items: [{key: cluster.pem, path: cluster.pem}, {key: authority.pem, path: authority.pem}]
+            {{- end }}
         {{- end }}
   volumeClaimTemplates:
     - metadata:
@@ -96,6 +143,8 @@ startupProbe:
   failureThreshold: 120
 readinessProbe:
   httpGet: {path: /health/ready, port: 10081, scheme: HTTPS}
+  periodSeconds: 5
+  timeoutSeconds: 5
 livenessProbe:
   httpGet: {path: /health/live, port: 10081, scheme: HTTPS}
   timeoutSeconds: 5

@@ -1,32 +1,35 @@
 {{- if .Values.cluster.enabled }}
 {{- $cluster := .Values.cluster }}
-{{- $domain := include "domain" . }}
 {{- if not $cluster.tier2 }}{{ fail "cluster.tier2 is missing: say where all nodes keep old data, such as s3://BUCKET/PREFIX?region=REGION" }}{{ end }}
 {{- $zookeeper := list }}
 {{- $ensemble := list }}
 {{- range $i := until (int $cluster.zookeeper.servers) }}
-{{- $host := printf "%s-zookeeper-%d.%s" $.Release.Name $i $domain }}
+{{- $host := printf "%s-zookeeper-%d" $.Release.Name $i }}
 {{- $zookeeper = append $zookeeper (printf "%s:2181" $host) }}
 {{- $ensemble = append $ensemble (printf "%d=%s:2888:3888" (add1 $i) $host) }}
 {{- end }}
 {{- $security := dict "HEADRACE_SECURITY" "on" "HEADRACE_CLUSTER_CERTIFICATE" "/security/cluster.pem" "HEADRACE_ZOOKEEPER" (join "," $zookeeper) }}
 {{- /* A server's number is that of its pod, from 1 on. */}}
-{{- $start := printf "exec headrace zookeeper --data zookeeper --id $((${POD##*-} + 1)) --host $POD.%s --servers %s" $domain (join "," $ensemble) }}
+{{- $start := printf "exec headrace zookeeper --data zookeeper --id $((${POD##*-} + 1)) --host $POD --servers %s" (join "," $ensemble) }}
+{{- /* Its port is open before it has joined the others. If the next one were replaced then, there would be no majority. */}}
+{{- $joined := "openssl s_client -quiet -cert /security/cluster.pem -connect $POD:2181 <<<srvr 2>&1 | grep Mode:" }}
+{{- $probe := dict "exec" (dict "command" (list "bash" "-c" $joined)) "periodSeconds" 5 "timeoutSeconds" 5 }}
 {{ include "pods" (dict "root" . "part" "zookeeper" "count" $cluster.zookeeper.servers "command" (list $start)
-    "environment" $security "container" (dict "command" (list "bash" "-c") "readinessProbe" (dict "tcpSocket" (dict "port" 2181)))
+    "environment" $security "container" (dict "command" (list "bash" "-c") "readinessProbe" $probe)
     "disk" $cluster.zookeeper.disk "resources" $cluster.zookeeper.resources "image" $cluster.zookeeper.image) }}
 ---
 {{ include "pods" (dict "root" . "part" "bookie" "count" $cluster.bookies.count
-    "command" (list "bookie" "--data" "bookie" "--host" "0.0.0.0" "--advertised-host" (printf "$(POD).%s" $domain))
+    "command" (list "bookie" "--data" "bookie" "--host" "0.0.0.0" "--advertised-host" "$(POD)")
     "environment" $security "container" (dict "readinessProbe" (dict "tcpSocket" (dict "port" 3181)))
     "disk" $cluster.bookies.disk "resources" $cluster.bookies.resources "image" $cluster.bookies.image) }}
 ---
 {{- $command := list "server" "--data" "node" "--node" "$(POD)" "--host" "0.0.0.0" "--bookies" $cluster.copies "--tier2" $cluster.tier2
-    "--advertised-host" (printf "$(POD).%s" (.Values.outside.domain | default $domain))
-    "--advertised-bus" (printf "$(POD).%s:5702" $domain) }}
+    "--advertised-host" (printf "$(POD).%s" (include "domain" .)) "--advertised-bus" "$(POD):5702" }}
 {{- if $cluster.racks }}{{ $command = concat $command (list "--bookie-racks" $cluster.racks) }}{{ end }}
+{{- $container := include "health" . | fromYaml }}
+{{- with $cluster.tier2Secret }}{{ $_ := set $container "envFrom" (list (dict "secretRef" (dict "name" .))) }}{{ end }}
 {{ include "pods" (dict "root" . "part" "node" "count" $cluster.nodes.count "command" $command "environment" $security
-    "container" (include "health" . | fromYaml) "disk" $cluster.nodes.disk "resources" $cluster.nodes.resources) }}
+    "container" $container "disk" $cluster.nodes.disk "resources" $cluster.nodes.resources) }}
 {{- range $part := list "zookeeper" "bookie" "node" }}
 ---
 # Nodes of Kubernetes are emptied one after the other.

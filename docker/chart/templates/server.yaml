@@ -1,5 +1,5 @@
 {{- if not .Values.cluster.enabled }}
-{{- $host := printf "$(POD).%s" (.Values.outside.domain | default (include "domain" .)) }}
+{{- $host := printf "$(POD).%s" (include "domain" .) }}
 {{- include "pods" (dict "root" . "part" "" "count" 1
     "command" (list "standalone" "--host" "0.0.0.0" "--advertised-host" $host)
     "environment" (dict "HEADRACE_SECURITY" "on")

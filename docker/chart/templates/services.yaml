@@ -1,38 +1,35 @@
-# Gives each pod a name.
+# Stateful sets ask for it. Nobody should use the names that it gives: their addresses change with each pod, and a JVM goes on calling the
+# former one for half a minute.
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}
 spec:
   clusterIP: None
-  # Clients wait while a server starts instead of being refused, and it must reach itself by its name, too.
   publishNotReadyAddresses: true
   selector: {app: {{ .Release.Name }}}
-  ports:
-    - {name: controller, port: 9090}
-    - {name: store, port: 12345}
-    - {name: http, port: 10081}
+{{- $clients := dict "controller" 9090 "store" 12345 "http" 10081 }}
+{{- if .Values.cluster.enabled }}
+{{- range $i := until (int .Values.cluster.zookeeper.servers) }}
+{{ include "service" (dict "root" $ "pod" (printf "zookeeper-%d" $i) "ports" (dict "client" 2181 "quorum" 2888 "election" 3888)) }}
+{{- end }}
+{{- range $i := until (int .Values.cluster.bookies.count) }}
+{{ include "service" (dict "root" $ "pod" (printf "bookie-%d" $i) "ports" (dict "bookie" 3181)) }}
+{{- end }}
+{{- range $i := until (int .Values.cluster.nodes.count) }}
+{{ include "service" (dict "root" $ "pod" (printf "node-%d" $i) "ports" (merge (dict "bus" 5702) $clients)) }}
+{{- if $.Values.outside.domain }}
+{{ include "service" (dict "root" $ "pod" (printf "node-%d" $i) "ports" $clients "outside" true) }}
+{{- end }}
+{{- end }}
+{{- $bootstrap := dict "root" . "ports" (omit $clients "store") }}
+{{ include "service" $bootstrap }}
 {{- if .Values.outside.domain }}
-{{- $pod := .Values.cluster.enabled | ternary (printf "%s-node" .Release.Name) .Release.Name }}
-{{- range $i := until (.Values.cluster.enabled | ternary (int .Values.cluster.nodes.count) 1) }}
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: {{ $pod }}-{{ $i }}
-  annotations:
-    external-dns.alpha.kubernetes.io/hostname: {{ $pod }}-{{ $i }}.{{ $.Values.outside.domain }}
-    {{- with $.Values.outside.annotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-spec:
-  type: LoadBalancer
-  externalTrafficPolicy: Local
-  publishNotReadyAddresses: true
-  selector: {statefulset.kubernetes.io/pod-name: {{ $pod }}-{{ $i }}}
-  ports:
-    - {name: controller, port: 9090}
-    - {name: store, port: 12345}
-    - {name: http, port: 10081}
+{{ include "service" (merge (dict "outside" true) $bootstrap) }}
+{{- end }}
+{{- else }}
+{{ include "service" (dict "root" . "pod" "0" "ports" $clients) }}
+{{- if .Values.outside.domain }}
+{{ include "service" (dict "root" . "pod" "0" "ports" $clients "outside" true) }}
 {{- end }}
 {{- end }}

@@ -10,8 +10,10 @@ import com.marcnuri.helm.Helm;
 import com.marcnuri.helm.LintResult;
 import com.marcnuri.helm.TemplateCommand;
 import io.kubernetes.client.openapi.JSON;
+import io.kubernetes.client.openapi.models.V1Container;
 import io.kubernetes.client.openapi.models.V1PodDisruptionBudget;
 import io.kubernetes.client.openapi.models.V1Service;
+import io.kubernetes.client.openapi.models.V1ServicePort;
 import io.kubernetes.client.openapi.models.V1StatefulSet;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,6 +21,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
@@ -42,9 +45,9 @@ final class ChartTest {
     @Test
     void aServerIsOnePodWithItsDisk() {
         List<Object> manifests = manifests(template());
-        assertThat(manifests).hasSize(2);
+        assertThat(manifests).hasSize(3);
         V1StatefulSet server = only(manifests, V1StatefulSet.class).get(0);
-        assertThat(arguments(server)).contains("--advertised-host $(POD).streams.plant.svc");
+        assertThat(arguments(server)).contains("--advertised-host $(POD).plant.svc");
     }
 
     @Test
@@ -58,7 +61,7 @@ final class ChartTest {
         assertThat(only(manifests, V1PodDisruptionBudget.class)).hasSize(3);
     }
 
-    /** The steps of docs/install.md. Nothing is acknowledged while a bookie and ZooKeeper are away at the same time. */
+    /** The steps of docs/kubernetes.md. Nothing is acknowledged while a bookie and ZooKeeper are away at the same time. */
     @Test
     void anUpgradeReplacesOnePartAfterTheOther() {
         List<V1StatefulSet> before = parts("old", "", "");
@@ -74,11 +77,45 @@ final class ChartTest {
     void clientsOutsideReachEachNodeByAName() {
         List<Object> manifests = manifests(cluster().set("outside.domain", "example.org"));
         assertThat(only(manifests, V1Service.class))
-                .extracting(service -> service.getMetadata().getName())
-                .containsExactlyInAnyOrder("streams", "streams-node-0", "streams-node-1", "streams-node-2");
+                .filteredOn(service -> "LoadBalancer".equals(service.getSpec().getType()))
+                .allSatisfy(service -> assertThat(service.getSpec().getPorts())
+                        .extracting(V1ServicePort::getName)
+                        .isSubsetOf("controller", "store", "http"))
+                .extracting(service ->
+                        service.getMetadata().getAnnotations().get("external-dns.alpha.kubernetes.io/hostname"))
+                .containsExactlyInAnyOrder(
+                        "streams-bootstrap.example.org",
+                        "streams-node-0.example.org",
+                        "streams-node-1.example.org",
+                        "streams-node-2.example.org");
         assertThat(only(manifests, V1StatefulSet.class))
                 .extracting(ChartTest::arguments)
                 .anyMatch(arguments -> arguments.contains("--advertised-host $(POD).example.org"));
+    }
+
+    /** The address of a pod changes when it is replaced, which a JVM notices only after half a minute. */
+    @Test
+    void eachPodHasAnAddressThatStays() {
+        List<Object> manifests = manifests(cluster().set("cluster.bookies.count", 4));
+        List<String> pods = only(manifests, V1StatefulSet.class).stream()
+                .flatMap(part -> IntStream.range(0, part.getSpec().getReplicas())
+                        .mapToObj(number -> part.getMetadata().getName() + "-" + number))
+                .toList();
+        assertThat(only(manifests, V1Service.class))
+                .filteredOn(service -> service.getMetadata()
+                        .getName()
+                        .equals(service.getSpec().getSelector().get("statefulset.kubernetes.io/pod-name")))
+                .extracting(service -> service.getMetadata().getName())
+                .containsExactlyInAnyOrderElementsOf(pods);
+    }
+
+    @Test
+    void onlyNodesGetTheSecretOfTheStorage() {
+        assertThat(only(manifests(cluster().set("cluster.tier2Secret", "keys")), V1StatefulSet.class))
+                .filteredOn(part -> container(part).getEnvFrom().stream()
+                        .anyMatch(from -> from.getSecretRef().getName().equals("keys")))
+                .extracting(part -> part.getMetadata().getName())
+                .containsExactly("streams-node");
     }
 
     @Test
@@ -152,8 +189,10 @@ final class ChartTest {
     }
 
     private static String arguments(V1StatefulSet pods) {
-        return String.join(
-                " ",
-                pods.getSpec().getTemplate().getSpec().getContainers().get(0).getArgs());
+        return String.join(" ", container(pods).getArgs());
+    }
+
+    private static V1Container container(V1StatefulSet pods) {
+        return pods.getSpec().getTemplate().getSpec().getContainers().get(0);
     }
 }
