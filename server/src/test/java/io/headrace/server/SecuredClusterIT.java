@@ -20,8 +20,13 @@ import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -116,10 +121,10 @@ final class SecuredClusterIT {
     }
 
     @Test
-    void serversOfZooKeeperTalkToNobodyWithoutACertificateOfTheirAuthority() throws Exception {
+    void serversOfZooKeeperTalkToNobodyWithoutACertificateOfTheirAuthorityAndTakeANewOne() throws Exception {
         Path security = folder.resolve("security");
         succeed("cluster", "certificate", HERE, "--folder", security.toString());
-        String certificate = security.resolve(HERE + ".pem").toString();
+        String certificate = mountAsSecret(security).toString();
         List<Integer> ports = freePorts(9);
         String servers = IntStream.range(0, 3)
                 .mapToObj(i -> (i + 1) + "=" + HERE + ":" + ports.get(i) + ":" + ports.get(i + 3))
@@ -156,9 +161,55 @@ final class SecuredClusterIT {
             }
             awaitRefusals(ports.get(3), security);
             awaitRefusals(ports.get(6), security);
+
+            Files.delete(security.resolve(HERE + ".pem"));
+            succeed("cluster", "certificate", HERE, "--folder", security.toString());
+            Path renewed = mountAsSecret(security);
+            awaitShown(ports.get(3), renewed);
+            awaitShown(ports.get(6), renewed);
         } finally {
             started.forEach(ServerProcess::close);
         }
+    }
+
+    /** Returns the certificate's path, which stays the same: as in Kubernetes, only a link on the way to it is replaced. */
+    private Path mountAsSecret(Path security) throws IOException {
+        Path secret = Files.createDirectories(folder.resolve("secret"));
+        Path version = Files.createTempDirectory(secret, "..");
+        for (String name : List.of(HERE + ".pem", Certificates.AUTHORITY_FILE)) {
+            Files.copy(security.resolve(name), version.resolve(name));
+            if (!Files.isSymbolicLink(secret.resolve(name))) {
+                Files.createSymbolicLink(secret.resolve(name), Path.of("..data", name));
+            }
+        }
+        Path link = Files.createSymbolicLink(secret.resolve("..data_tmp"), version);
+        Files.move(link, secret.resolve("..data"), StandardCopyOption.ATOMIC_MOVE);
+        return secret.resolve(HERE + ".pem");
+    }
+
+    /** Returns when a port shows the certificate in a file. */
+    private void awaitShown(int port, Path file) throws Exception {
+        Certificate wanted = CertificateFactory.getInstance("X.509")
+                .generateCertificate(new ByteArrayInputStream(Files.readAllBytes(file)));
+        NetClientOptions options = new NetClientOptions()
+                .setSsl(true)
+                .setHostnameVerificationAlgorithm("")
+                .setTrustOptions(new PemTrustOptions()
+                        .addCertPath(
+                                file.resolveSibling(Certificates.AUTHORITY_FILE).toString()))
+                .setKeyCertOptions(
+                        new PemKeyCertOptions().addCertPath(file.toString()).addKeyPath(file.toString()));
+        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        Certificate shown;
+        do {
+            assertThat(deadline - System.nanoTime())
+                    .as("time left for port %d to show the new certificate", port)
+                    .isPositive();
+            // A new client each time: one that resumes a session is shown no certificate.
+            NetClient client = vertx.createNetClient(options);
+            shown = await(client.connect(port, HERE)).peerCertificates().get(0);
+            await(client.close());
+        } while (!shown.equals(wanted));
     }
 
     /** It writes to a stream as the others do, though no client ever asks it about streams. */

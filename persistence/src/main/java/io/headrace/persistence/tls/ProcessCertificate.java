@@ -52,6 +52,7 @@ public record ProcessCertificate(Path file, Path authority) {
         settings.putAll(files("ssl.quorum."));
         settings.put("ssl.clientAuth", "need");
         settings.put("ssl.quorum.clientAuth", "need");
+        settings.put("ssl.quorum.context.supplier.class", QuorumTls.class.getName());
         settings.put("sslQuorum", "true");
         settings.put("sslQuorumReloadCertFiles", "true");
         settings.put("serverCnxnFactory", NettyServerCnxnFactory.class.getName());

@@ -2,7 +2,7 @@
 
 /**
  * How the processes of a cluster encrypt their connections to ZooKeeper and bookies, and how they know each other there:
- * settings of ZooKeeper and BookKeeper, and what BookKeeper asks for beside settings.
+ * settings of ZooKeeper and BookKeeper, and the classes that these name.
  */
 @NullMarked
 package io.headrace.persistence.tls;
