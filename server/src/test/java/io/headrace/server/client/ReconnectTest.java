@@ -31,6 +31,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -229,20 +231,30 @@ final class ReconnectTest {
         int events = 24 << 10;
         EventWriter<byte[]> writer = client.writer(
                 stream, Serializers.bytes(), WriterOptions.defaults().withMaxBytesInFlight(32 << 20));
-        writer.write(new byte[1]).ignoreElement().blockingAwait();
+        writer.write(numbered(0)).ignoreElement().blockingAwait();
         long before = proxy.swallowedBytes();
         proxy.silence();
 
-        TestObserver<Void> written = writer.writeAll(Flowable.range(0, events).map(i -> new byte[1 << 10]))
+        AtomicBoolean isAllTaken = new AtomicBoolean();
+        TestObserver<Void> written = writer.writeAll(
+                        Flowable.range(1, events).map(ReconnectTest::numbered).doOnComplete(() -> isAllTaken.set(true)))
                 .test();
-        ClientTest.await(() -> proxy.swallowedBytes() - before >= 12 << 20);
+        ClientTest.await(() -> isAllTaken.get() && proxy.swallowedBytes() - before >= 12 << 20);
         proxy.cutAll();
         written.awaitDone(ClientTest.PATIENCE, TimeUnit.SECONDS).assertComplete();
 
         assertThat(proxy.swallowedBytes() - before).isLessThan(16 << 20);
         client.administration().sealStream(stream).blockingAwait();
-        assertThat(client.reader(stream, Serializers.bytes()).events().count().blockingGet())
-                .isEqualTo(1 + events);
+        assertThat(client.reader(stream, Serializers.bytes())
+                        .events()
+                        .map(event -> ByteBuffer.wrap(event.value()).getInt())
+                        .toList()
+                        .blockingGet())
+                .isEqualTo(IntStream.rangeClosed(0, events).boxed().toList());
+    }
+
+    private static byte[] numbered(int number) {
+        return ByteBuffer.allocate(1 << 10).putInt(number).array();
     }
 
     /** Probes are enough for that. */

@@ -18,7 +18,6 @@ import io.headrace.server.ports.Addresses;
 import io.headrace.server.settings.Settings;
 import io.headrace.testkit.net.TestPorts;
 import io.headrace.verticles.cluster.ClusterView;
-import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.net.Endpoint;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.reactivex.rxjava3.core.Flowable;
@@ -33,7 +32,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -164,20 +162,30 @@ final class NodesTest {
                     Node b = start(options("b"));
                     ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, 10_000)) {
                 awaitBalance();
+                awaitReady(b);
                 long begun = System.nanoTime();
                 CompletableFuture<Void> ended = CompletableFuture.runAsync(b.server()::end);
-                while (admin.view().nodesThatAre(Role.STORE).stream()
-                        .anyMatch(node -> node.id().equals("b") && node.weight() > 0)) {
+                long lastOwned = begun;
+                for (long now = begun; admin.view().owners().containsValue("b"); now = System.nanoTime()) {
+                    lastOwned = now;
                     TimeUnit.MILLISECONDS.sleep(10);
                 }
                 for (OptionalInt status = readiness(b); status.isPresent(); status = readiness(b)) {
                     assertThat(status).hasValue(503);
                     TimeUnit.MILLISECONDS.sleep(10);
                 }
-                assertThat(Duration.ofNanos(System.nanoTime() - begun)).isGreaterThan(Duration.ofSeconds(1));
+                // A node that has given up its hand-over does not linger.
+                long earliest = Math.min(lastOwned + TimeUnit.SECONDS.toNanos(1), begun + TimeUnit.SECONDS.toNanos(4));
+                assertThat(System.nanoTime()).isGreaterThan(earliest);
                 ended.get();
-                assertThat(readiness(a)).isPresent();
+                awaitReady(a);
             }
+        }
+    }
+
+    private static void awaitReady(Node node) throws InterruptedException {
+        while (readiness(node).orElse(0) != 200) {
+            TimeUnit.MILLISECONDS.sleep(10);
         }
     }
 
