@@ -48,6 +48,9 @@ serviceAccount: ""
 # have them.
 outside:
   domain: ""
-  # Networks that may connect, such as 10.0.0.0/8. Empty: all.
+  # false: there are load balancers, but servers do not send clients to them yet.
+  advertised: true
+  # Networks that may connect, that of the pods among them. Empty: all.
   sources: []
+  # Of the load balancers: in most clouds they are public, unless an annotation says otherwise.
   annotations: {}

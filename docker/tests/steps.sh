@@ -114,7 +114,8 @@ balancer() {
     sed -n '/^    listen controllers/,/^      default-server/p' /source/docs/runbooks.md | sed "s/bind .*/bind $1/"
     for node in "${@:2}"; do echo "server ${node//:/-} ${node%:*} port ${node##*:}"; done
   } >/root/haproxy.cfg
-  haproxy -D -f /root/haproxy.cfg
+  haproxy -db -f /root/haproxy.cfg >/out/balancer.log 2>&1 &
+  await bash -c "</dev/tcp/${1/://}"
 }
 
 docker_engine() {

@@ -1,6 +1,6 @@
 {{/* Where clients find the services. */}}
 {{- define "domain" -}}
-{{ .Values.outside.domain | default (printf "%s.svc" .Release.Namespace) }}
+{{ .Values.outside.advertised | ternary .Values.outside.domain "" | default (printf "%s.svc" .Release.Namespace) }}
 {{- end }}
 
 {{/* An address that stays. Takes: root, ports (a map), outside (whether it is a load balancer), pod (the end of its name; without one, any

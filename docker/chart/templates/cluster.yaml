@@ -1,6 +1,19 @@
 {{- if .Values.cluster.enabled }}
 {{- $cluster := .Values.cluster }}
 {{- if not $cluster.tier2 }}{{ fail "cluster.tier2 is missing: say where all nodes keep old data, such as s3://BUCKET/PREFIX?region=REGION" }}{{ end }}
+{{- if gt (len .Release.Name) 42 }}{{ fail "the name of the release is too long for those of a cluster's pods: take at most 42 characters" }}{{ end }}
+{{- if .Release.IsUpgrade }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-zookeeper" .Release.Name) }}
+{{- if ne (int .spec.replicas) (int $cluster.zookeeper.servers) }}
+{{- fail (printf "cluster.zookeeper.servers must stay %d: new servers without data could outvote the others" (int .spec.replicas)) }}
+{{- end }}
+{{- end }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-bookie" .Release.Name) }}
+{{- if lt (int $cluster.bookies.count) (sub .spec.replicas 1) }}
+{{- fail "two bookies may have the only copies of some data: lower cluster.bookies.count by one, and then run headrace cluster recover" }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- $zookeeper := list }}
 {{- $ensemble := list }}
 {{- range $i := until (int $cluster.zookeeper.servers) }}

@@ -118,6 +118,22 @@ final class ChartTest {
                 .containsExactly("streams-node");
     }
 
+    /** So that their names can be published first. */
+    @Test
+    void loadBalancersCanBeMadeWithoutReplacingPods() {
+        List<Object> manifests =
+                manifests(cluster().set("outside.domain", "example.org").set("outside.advertised", false));
+        assertThat(only(manifests, V1Service.class))
+                .anyMatch(service -> "LoadBalancer".equals(service.getSpec().getType()));
+        assertThat(only(manifests, V1StatefulSet.class)).isEqualTo(only(manifests(cluster()), V1StatefulSet.class));
+    }
+
+    @Test
+    void aNameThatIsTooLongForPodsIsRefused() {
+        assertThatThrownBy(() -> cluster().withName("s".repeat(43)).call())
+                .hasMessageContaining("at most 42 characters");
+    }
+
     @Test
     void aClusterAsksForItsStorage() {
         assertThatThrownBy(() -> template().set("cluster.enabled", true).call())
