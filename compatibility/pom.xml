@@ -125,9 +125,9 @@
 
   <profiles>
     <!-- From a real Pravega to Headrace while the mirror is killed ten times. Pravega binds all addresses, so this runs in a network
-         namespace of its own:
-         mvn -f compatibility/reference/pom.xml prepare-package && mvn package -DskipTests -pl server -am &&
-         unshare -Urn sh -c 'ip link set lo up && mvn -o verify -Pmove -pl compatibility -am -DskipTests -Dcompat.skip=false -Dtest=MoveTest' -->
+         namespace of its own, where Maven is offline: mvn verify must have run before.
+         mvn -f compatibility/reference/pom.xml prepare-package && mvn install -DskipTests -pl server -am &&
+         unshare -Urn sh -c 'ip link set lo up && mvn -o verify -Pmove -pl compatibility -Dtest=MoveTest' -->
     <profile>
       <id>move</id>
       <build>
