@@ -21,8 +21,7 @@ import org.jspecify.annotations.Nullable;
  * WireFormatException} the connection has to be closed, and the stream is not to be used any more.
  *
  * <p>An append consists of slices of the buffers that its commands came in. They are not copied and not retained: a block
- * is held until its end arrives, so the buffers must stay valid until the append that comes out has been handled. Heap
- * buffers that are left to the garbage collector are the simple way.
+ * is held until its end arrives, so the buffers must stay valid until the append that comes out has been handled.
  */
 public final class AppendStream {
     /** In {@link Append#expectedOffset}: append whatever the length is. */

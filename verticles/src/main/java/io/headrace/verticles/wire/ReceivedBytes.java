@@ -10,8 +10,11 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the bytes that a connection has received and not yet parsed, in the socket's own heap buffers. It never
- * allocates for what a length field announces, only for what has arrived, and holds little more memory than that.
+ * Holds the bytes that a connection has received and not yet parsed. It never allocates for what a length field announces,
+ * only for what has arrived, and holds little more memory than that.
+ *
+ * <p>Large reads stay in the socket's pooled buffers, so that the data of a large append is not copied before its partition
+ * does that. All else is copied to the heap and left to the garbage collector: nobody has to know how long it is in use.
  */
 final class ReceivedBytes {
     /** Smaller pieces are copied together, because their overhead would outweigh their data. */
@@ -19,22 +22,54 @@ final class ReceivedBytes {
 
     private static final int MAX_COLLECTED = 64 << 10;
 
-    private final Deque<ByteBuf> pieces = new ArrayDeque<>(2);
+    private record Piece(ByteBuf bytes, boolean isPooled) {
+        void release() {
+            if (isPooled) {
+                bytes.release();
+            }
+        }
+    }
+
+    private final Deque<Piece> pieces = new ArrayDeque<>(2);
     private int bytes;
 
     /** The last piece, if small ones may be copied to its end. */
     private @Nullable ByteBuf collecting;
 
-    /** @param received unpooled heap memory that nobody else reads or writes from here on */
-    void add(ByteBuf received) {
-        int size = received.readableBytes();
+    /**
+     * Takes ownership of what a socket has read.
+     *
+     * @param mayKeep whether there is room to keep its buffer from the pool
+     */
+    void add(ByteBuf read, boolean mayKeep) {
+        int size = read.readableBytes();
         bytes += size;
-        if (pieces.isEmpty() || size >= SMALL) {
-            pieces.addLast(received);
+        if (mayKeep && isWorthKeeping(read, size)) {
+            pieces.addLast(new Piece(read, true));
             collecting = null;
-        } else {
-            collect(received);
+            return;
         }
+        try {
+            if (size >= SMALL || (size > 0 && pieces.isEmpty())) {
+                pieces.addLast(new Piece(readCopy(read, size), false));
+                collecting = null;
+            } else if (size > 0) {
+                collect(read);
+            }
+        } finally {
+            read.release();
+        }
+    }
+
+    /** Budgets count the bytes in use, so a buffer is only kept from the pool for at least half of its capacity. */
+    private static boolean isWorthKeeping(ByteBuf buffer, int size) {
+        return size >= SMALL && size >= buffer.capacity() / 2;
+    }
+
+    private static ByteBuf readCopy(ByteBuf buffer, int size) {
+        byte[] copy = new byte[size];
+        buffer.readBytes(copy);
+        return Unpooled.wrappedBuffer(copy);
     }
 
     int readableBytes() {
@@ -43,7 +78,7 @@ final class ReceivedBytes {
 
     /** The four bytes at {@code offset} from the front, as a number. */
     int getInt(int offset) {
-        ByteBuf first = pieces.getFirst();
+        ByteBuf first = first();
         if (first.readableBytes() >= offset + Integer.BYTES) {
             return first.getInt(first.readerIndex() + offset);
         }
@@ -63,27 +98,31 @@ final class ReceivedBytes {
     void skip(int size) {
         bytes -= size;
         for (int left = size; left > 0; ) {
-            int part = Math.min(left, pieces.getFirst().readableBytes());
-            pieces.getFirst().skipBytes(part);
+            int part = Math.min(left, first().readableBytes());
+            first().skipBytes(part);
             dropFirstIfEmpty();
             left -= part;
         }
     }
 
-    /** Takes {@code size} bytes from the front: a view, valid for as long as it is reachable. */
-    ByteBuf take(int size) {
+    /**
+     * Takes {@code size} bytes from the front.
+     *
+     * @param retained gets the pooled buffers that they lie in: the bytes are valid until these are released. Without it they are
+     *     on the heap, and valid for as long as they are reachable
+     */
+    ByteBuf take(int size, @Nullable RetainedBuffers retained) {
         bytes -= size;
-        ByteBuf first = pieces.peekFirst();
-        if (first == null) {
+        if (size == 0) {
             return Unpooled.EMPTY_BUFFER;
         }
-        if (first.readableBytes() >= size) {
-            return takeFromFirst(size);
+        if (first().readableBytes() >= size) {
+            return takeFromFirst(size, retained);
         }
         CompositeByteBuf view = new CompositeByteBuf(UnpooledByteBufAllocator.DEFAULT, false, Integer.MAX_VALUE);
         for (int left = size; left > 0; ) {
-            int part = Math.min(left, pieces.getFirst().readableBytes());
-            view.addComponent(true, takeFromFirst(part));
+            int part = Math.min(left, first().readableBytes());
+            view.addComponent(true, takeFromFirst(part, retained));
             left -= part;
         }
         return view;
@@ -91,20 +130,22 @@ final class ReceivedBytes {
 
     /** To be called when parsing pauses: a small rest must not keep a large buffer alive. */
     void compact() {
-        ByteBuf first = pieces.peekFirst();
-        if (pieces.size() == 1 && first != null && collecting == null) {
-            int size = first.readableBytes();
-            if (size < SMALL || size < first.capacity() / 4) {
-                pieces.clear();
-                collect(first);
-            }
+        if (pieces.size() == 1 && collecting == null && (bytes < SMALL || bytes < first().capacity() / 4)) {
+            Piece rest = pieces.removeFirst();
+            collect(rest.bytes);
+            rest.release();
         }
     }
 
     void clear() {
+        pieces.forEach(Piece::release);
         pieces.clear();
         collecting = null;
         bytes = 0;
+    }
+
+    private ByteBuf first() {
+        return pieces.getFirst().bytes;
     }
 
     private void collect(ByteBuf piece) {
@@ -114,7 +155,7 @@ final class ReceivedBytes {
             // Grows with what has arrived: a slow peer's frame takes few pieces, and none is much larger than needed.
             int capacity = Math.max(size, Math.min(MAX_COLLECTED, Math.max(256, bytes)));
             target = Unpooled.buffer(capacity, capacity);
-            pieces.addLast(target);
+            pieces.addLast(new Piece(target, false));
             collecting = target;
         }
         target.writeBytes(piece);
@@ -122,7 +163,8 @@ final class ReceivedBytes {
 
     private byte getByte(int offset) {
         int skipped = 0;
-        for (ByteBuf piece : pieces) {
+        for (Piece each : pieces) {
+            ByteBuf piece = each.bytes;
             if (offset - skipped < piece.readableBytes()) {
                 return piece.getByte(piece.readerIndex() + offset - skipped);
             }
@@ -131,16 +173,23 @@ final class ReceivedBytes {
         throw new IndexOutOfBoundsException("byte " + offset + " of " + bytes);
     }
 
-    private ByteBuf takeFromFirst(int size) {
-        ByteBuf first = pieces.getFirst();
-        ByteBuf taken = first.readSlice(size);
+    private ByteBuf takeFromFirst(int size, @Nullable RetainedBuffers retained) {
+        Piece first = pieces.getFirst();
+        ByteBuf taken;
+        if (!first.isPooled) {
+            taken = first.bytes.readSlice(size);
+        } else if (retained != null && isWorthKeeping(first.bytes, size)) {
+            taken = retained.readSlice(first.bytes, size);
+        } else {
+            taken = readCopy(first.bytes, size);
+        }
         dropFirstIfEmpty();
         return taken;
     }
 
     private void dropFirstIfEmpty() {
-        if (!pieces.getFirst().isReadable()) {
-            pieces.removeFirst();
+        if (!first().isReadable()) {
+            pieces.removeFirst().release();
             if (pieces.isEmpty()) {
                 collecting = null;
             }

@@ -4,18 +4,18 @@ package io.headrace.verticles.wire;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.vertx.core.Future;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetSocket;
+import java.util.function.Consumer;
 
 /** Access to the Netty channel beneath a Vert.x socket. */
 final class Sockets {
     private Sockets() {}
 
-    /** The bytes of a buffer that a socket has read: unpooled heap memory, never to be released. */
-    static ByteBuf bytes(Buffer received) {
-        return ((BufferInternal) received).getByteBuf();
+    /** Has a handler take ownership of the pooled buffers that a socket reads into. */
+    static void onRead(NetSocket socket, Consumer<ByteBuf> handler) {
+        // Not handler(Buffer): Vert.x would copy each of them to the heap.
+        ((NetSocketInternal) socket).messageHandler(read -> handler.accept((ByteBuf) read));
     }
 
     /**

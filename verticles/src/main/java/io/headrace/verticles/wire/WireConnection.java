@@ -88,7 +88,7 @@ final class WireConnection {
 
     void start() {
         node.counters().accepted.increment();
-        socket.handler(buffer -> receive(Sockets.bytes(buffer)));
+        Sockets.onRead(socket, this::receive);
         socket.exceptionHandler(cause -> LOG.debug("connection from {}", socket.remoteAddress(), cause));
         socket.closeHandler(nothing -> closed());
     }
@@ -125,8 +125,10 @@ final class WireConnection {
     private void receive(ByteBuf bytes) {
         node.counters().bytesReceived.add(bytes.readableBytes());
         if (state == State.OPEN) {
-            received.add(bytes);
+            received.add(bytes, node.mayKeepBuffers());
             parse();
+        } else {
+            bytes.release();
         }
     }
 
@@ -194,7 +196,7 @@ final class WireConnection {
         received.skip(FrameHeader.BYTES);
         frameBytes = length;
         flow.partialFrame().completed();
-        Commands.execute(this, WireDecoder.decode(type, received.take(length)));
+        Commands.execute(this, WireDecoder.decode(type, received.take(length, writers.buffersOf(type))));
         return true;
     }
 

@@ -18,6 +18,9 @@ import org.slf4j.LoggerFactory;
 public final class WireNode {
     private static final int LOG_LINES_PER_INTERVAL = 20;
 
+    /** From so many bytes in flight on, no more buffers are kept: they are direct memory, and may be half empty. */
+    private static final long KEPT_BUFFER_BYTES = 32 << 20;
+
     private static final AtomicInteger NODES = new AtomicInteger();
 
     private final int number = NODES.incrementAndGet();
@@ -119,6 +122,11 @@ public final class WireNode {
     /** For what has been received of commands that are not complete yet. */
     ByteBudget partialFrames() {
         return partialFrames;
+    }
+
+    /** Whether connections may keep what they read in its pooled buffers, or have to copy it to the heap. */
+    boolean mayKeepBuffers() {
+        return requestBytes.inFlight() + partialFrames.inFlight() < KEPT_BUFFER_BYTES;
     }
 
     /** Has room for one connection: the one that may complete its frame although {@link #partialFrames} is full. */

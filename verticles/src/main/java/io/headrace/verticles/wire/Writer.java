@@ -15,17 +15,14 @@ import io.headrace.security.Level;
 import io.headrace.security.StoreToken;
 import io.headrace.security.StoreToken.Verdict;
 import io.headrace.verticles.wire.AnswerQueue.Answer;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Passes replies from a partition to one writer; each set-up on a connection has its own instance. A partition answers
- * the appends of a writer in order, so a reply always belongs to the oldest unanswered one. Unconditional appends that
- * are answered together share one acknowledgement.
+ * the appends of a writer in order. Unconditional appends that are answered together share one acknowledgement.
  */
-final class Writer implements ReplyTo<SegmentReply> {
+final class Writer {
     /** Memory of an append beside its data, in bytes: the objects on its way, and its reply. */
     static final int APPEND_OVERHEAD = 512;
 
@@ -36,8 +33,6 @@ final class Writer implements ReplyTo<SegmentReply> {
     private final String segment;
     private final int partition;
 
-    private final Deque<Sent> unanswered = new ArrayDeque<>(4);
-
     /** The newest append that is not acknowledged yet: the next one can share its acknowledgement. */
     private SegmentReply.@Nullable Appended appended;
 
@@ -45,8 +40,6 @@ final class Writer implements ReplyTo<SegmentReply> {
     private long previousEventNumber;
 
     private long requestId;
-
-    private record Sent(long requestId, long eventNumber, boolean conditional, int cost) {}
 
     /** @param token with which it was set up */
     Writer(WireConnection connection, SetupAppend setup, int partition, StoreToken token) {
@@ -82,22 +75,9 @@ final class Writer implements ReplyTo<SegmentReply> {
         return segment;
     }
 
-    /** Notes an append that is handed over; returns what it costs, in bytes. */
-    int sent(AppendStream.Append append) {
-        int cost = append.data().readableBytes() + APPEND_OVERHEAD;
-        boolean conditional = append.expectedOffset() != AppendStream.UNCONDITIONAL;
-        unanswered.addLast(new Sent(append.requestId(), append.eventNumber(), conditional, cost));
-        return cost;
-    }
-
-    @Override
-    public void reply(SegmentReply reply) {
-        connection.answered(new AppendAnswer(reply, ""));
-    }
-
-    @Override
-    public void lost(String reason) {
-        connection.answered(new AppendAnswer(null, reason));
+    /** What gets the reply to an append that is handed over, and then releases its buffers. */
+    Sent sent(AppendStream.Append append, RetainedBuffers buffers) {
+        return new Sent(append, buffers);
     }
 
     /** Sends the acknowledgement that was held back to cover more appends. */
@@ -114,8 +94,7 @@ final class Writer implements ReplyTo<SegmentReply> {
         connection.end("writer " + id + " has to be set up again for " + segment);
     }
 
-    private void answer(@Nullable SegmentReply reply, String lost) {
-        Sent append = unanswered.removeFirst();
+    private void answer(Sent append, @Nullable SegmentReply reply, String lost) {
         connection.flow().requestBytes().release(append.cost);
         if (reply instanceof SegmentReply.Appended now && !append.conditional) {
             if (appended == null) {
@@ -150,21 +129,52 @@ final class Writer implements ReplyTo<SegmentReply> {
         }
     }
 
-    private final class AppendAnswer extends Answer {
-        private final @Nullable SegmentReply reply;
-        private final String lost;
+    /** An append in flight. Its partition may read its data until it has answered, even if the connection ends before. */
+    final class Sent extends Answer implements ReplyTo<SegmentReply> {
+        private final long requestId;
+        private final long eventNumber;
+        private final boolean conditional;
+        private final int cost;
+        private final RetainedBuffers buffers;
 
-        AppendAnswer(@Nullable SegmentReply reply, String lost) {
-            this.reply = reply;
-            this.lost = lost;
+        private @Nullable SegmentReply reply;
+        private String lost = "";
+
+        private Sent(AppendStream.Append append, RetainedBuffers buffers) {
+            this.requestId = append.requestId();
+            this.eventNumber = append.eventNumber();
+            this.conditional = append.expectedOffset() != AppendStream.UNCONDITIONAL;
+            // The buffers also have the padding of a block.
+            this.cost = Math.max(append.data().readableBytes(), buffers.bytes()) + APPEND_OVERHEAD;
+            this.buffers = buffers;
+        }
+
+        /** The memory that it holds, in bytes. */
+        int cost() {
+            return cost;
+        }
+
+        @Override
+        public void reply(SegmentReply given) {
+            reply = given;
+            connection.answered(this);
+        }
+
+        @Override
+        public void lost(String reason) {
+            lost = reason;
+            connection.answered(this);
         }
 
         @Override
         void deliver() {
-            answer(reply, lost);
+            buffers.release();
+            answer(this, reply, lost);
         }
 
         @Override
-        void discard() {}
+        void discard() {
+            buffers.release();
+        }
     }
 }

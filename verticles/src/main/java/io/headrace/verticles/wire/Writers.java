@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** The writers of one connection: sets them up, and hands their appends to partitions. Confined to its event loop. */
 final class Writers {
@@ -44,6 +45,9 @@ final class Writers {
 
     private int blockBytes;
 
+    /** Those of the append that is being put together. */
+    private RetainedBuffers buffers = new RetainedBuffers();
+
     Writers(WireConnection connection, WireNode node, Submissions submissions) {
         this.connection = connection;
         this.node = node;
@@ -57,6 +61,16 @@ final class Writers {
     /** Bytes of a block whose end has not come yet. */
     int blockBytes() {
         return blockBytes;
+    }
+
+    /** What retains the buffers of the next command, which has this code; null unless that is a part of an append. */
+    @Nullable
+    RetainedBuffers buffersOf(int type) {
+        return isOfAppend(WireDecoder.typeOf(type)) ? buffers : null;
+    }
+
+    private static boolean isOfAppend(Class<? extends WireCommand> command) {
+        return AppendCommand.class.isAssignableFrom(command) && command != AppendCommand.SetupAppend.class;
     }
 
     void setUp(AppendCommand.SetupAppend setup) {
@@ -152,6 +166,7 @@ final class Writers {
         }
         HostedPartition<SegmentCommand, SegmentReply> owner = submissions.owner(writer.partition());
         if (owner == null) {
+            buffers.release();
             connection.send(new WrongHost(append.requestId(), writer.segment()));
             return;
         }
@@ -163,7 +178,9 @@ final class Writers {
         node.counters().appends.increment();
         node.counters().events.add(append.eventCount());
         node.counters().appendedBytes.add(append.data().readableBytes());
-        connection.flow().requestBytes().reserve(writer.sent(append));
+        Writer.Sent sent = writer.sent(append, buffers);
+        buffers = new RetainedBuffers();
+        connection.flow().requestBytes().reserve(sent.cost());
         submissions.add(
                 writer.partition(),
                 owner,
@@ -175,7 +192,7 @@ final class Writers {
                         append.eventCount(),
                         append.expectedOffset(),
                         append.data()),
-                writer);
+                sent);
     }
 
     /**
@@ -187,7 +204,7 @@ final class Writers {
      */
     boolean isWrite(int type, ReceivedBytes received) {
         Class<? extends WireCommand> command = WireDecoder.typeOf(type);
-        if (!AppendCommand.class.isAssignableFrom(command) || command == AppendCommand.SetupAppend.class) {
+        if (!isOfAppend(command)) {
             return command == TableRequest.UpdateTableEntries.class;
         }
         if (received.readableBytes() < FrameHeader.BYTES + 2 * Long.BYTES) {
@@ -212,6 +229,7 @@ final class Writers {
     }
 
     void close() {
+        buffers.release();
         acknowledging.clear();
         waiting.clear();
         writers.clear();

@@ -3,7 +3,8 @@
 /**
  * The store face: TCP connections that speak the wire protocol. Each connection is parsed, answered and slowed down on
  * the event loop of its socket; it hands commands to partitions in batches and receives their replies through one
- * queue. Nothing here may block, copy the bytes of an append, or trust a length that a peer has sent.
+ * queue. Nothing here may block, trust a length that a peer has sent, or release the buffers of an append before its partition
+ * has answered ({@code ReceivedBytes}, {@code Writer.Sent}).
  *
  * <p>{@code WireConnection} parses frames and sends replies, {@code Commands} says what is done with each type of command,
  * {@code Guard} checks tokens, and {@code FlowControl} decides when the socket is read. Everything that a peer makes the

@@ -3,6 +3,7 @@ package io.headrace.verticles.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.wire.AppendCommand.AppendBlock;
 import io.headrace.codecs.wire.AppendCommand.ConditionalAppend;
 import io.headrace.codecs.wire.AppendCommand.ConditionalBlockEnd;
 import io.headrace.codecs.wire.AppendReply.ConditionalCheckFailed;
@@ -10,6 +11,7 @@ import io.headrace.codecs.wire.AppendReply.DataAppended;
 import io.headrace.codecs.wire.FailureReply.InvalidEventNumber;
 import io.headrace.codecs.wire.FailureReply.NoSuchSegment;
 import io.headrace.codecs.wire.FailureReply.SegmentIsSealed;
+import io.headrace.codecs.wire.FailureReply.WrongHost;
 import io.headrace.codecs.wire.SegmentReply.SegmentRead;
 import io.headrace.codecs.wire.SegmentReply.StreamSegmentInfo;
 import io.headrace.codecs.wire.SegmentRequest.DeleteSegment;
@@ -22,6 +24,7 @@ import io.headrace.verticles.host.HostedPartition;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Objects;
 import java.util.Random;
@@ -167,6 +170,31 @@ final class WireAppendsTest {
             all.writeBytes(read.data());
         }
         assertThat(ByteBufUtil.getBytes(all)).isEqualTo(large);
+    }
+
+    /** The store looks for leaks when it is closed. */
+    @Test
+    void buffersOfLargeAppendsReturnToThePoolHoweverTheseEnd() {
+        byte[] large = new byte[1 << 20];
+        new Random(7).nextBytes(large);
+        begin();
+        store.logs.hold();
+        client.append(WRITER, 1, 1, large, ID);
+        // A block without its end, and half of a frame.
+        client.send(new AppendBlock(WRITER, Unpooled.wrappedBuffer(large)));
+        client.sendBytes(Arrays.copyOf(WireClient.appendBytes(WRITER, 2, 1, large, ID), large.length / 2));
+        client.close();
+        TestStore.eventually(
+                "the connection is gone", () -> store.node.counters().closed.sum() == 1);
+        store.logs.letGo();
+
+        try (WireClient again = store.connect()) {
+            again.setUp(WRITER, SEGMENT, ID, 1);
+            SegmentRead read = (SegmentRead) again.ask(new ReadSegment(SEGMENT, 0, large.length, "", ID));
+            assertThat(ByteBufUtil.getBytes(read.data())).isEqualTo(large);
+            store.partitions.place(store.partitions.indexOf(SEGMENT), null);
+            again.append(WRITER, 2, 1, large, ID).read(WrongHost.class);
+        }
     }
 
     /** Makes the segment's partition fail, and keeps it from being opened until {@code failOpens(0)}. */
