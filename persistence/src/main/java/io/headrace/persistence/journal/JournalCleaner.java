@@ -108,30 +108,39 @@ final class JournalCleaner {
         return now != Space.ENOUGH || before != Space.ENOUGH;
     }
 
-    /** Frees what can be freed, and sees to it that more can be if there is too much. */
-    void clean() {
+    /**
+     * Frees what can be freed, and sees to it that more can be if there is too much. It copies and deletes one file at most, because
+     * changes of descriptors wait meanwhile.
+     *
+     * @return whether it is to be called again when the reader's thread has made spare files of the freed ones
+     */
+    boolean clean() {
         try {
-            removeUnneeded();
-            if (bytes > budgetBytes / 16 * MOSTLY_FULL && bytes <= budgetBytes) {
+            boolean hasFreed = removeUnneeded();
+            if (isReclaiming() || bytes > budgetBytes / 16 * MOSTLY_FULL) {
                 // A few frames may be all that keeps many files, and those must not count as data that fills the
                 // journal.
-                copyOldest(false);
-                removeUnneeded();
+                copyOldest();
+                hasFreed |= removeUnneeded();
             }
             look();
             long excess = bytes - budgetBytes;
-            if (excess > 0 || space == Space.RECLAIM) {
+            if (isReclaiming()) {
                 // Below the budget one file at a time: what moves takes room on the disk before its file is freed.
                 reclaimBelow(firstKept(excess > 0 ? excess + budgetBytes / HEADROOM : 1));
-                copyOldest(true);
-                removeUnneeded();
             } else {
                 partitions.forEach(partition -> partition.reclaimBelow(0));
             }
-            deleteSpares(space == Space.ENOUGH ? Math.max(0, -excess) : 0);
+            return deleteSpare(space == Space.ENOUGH ? Math.max(0, -excess) : 0) || hasFreed;
         } catch (IOException | LogException e) {
             LOG.warn("The journal in {} could not be cleaned, will try again", directory, e);
+            return false;
         }
+    }
+
+    /** Whether room is wanted now. */
+    private boolean isReclaiming() {
+        return bytes > budgetBytes || space == Space.RECLAIM;
     }
 
     /** Whether new data should not stay, because the journal is or would soon be full. May be called from any thread. */
@@ -153,20 +162,24 @@ final class JournalCleaner {
         isFilling |= bytes > budgetBytes / 16 * NEARLY_FULL;
     }
 
-    private void removeUnneeded() throws IOException {
+    /** Returns whether there was such a file. */
+    private boolean removeUnneeded() throws IOException {
         for (JournaledPartition partition : partitions) {
             partition.frames().removeBelow(partition.descriptor().firstFrame());
         }
+        boolean hasFreed = false;
         long needed = 0;
         for (JournalFile file : journal.files().values()) {
             if (needed == 0 && !file.isNeeded()) {
                 journal.files().remove(file.number());
                 reader.execute(() -> free(file));
+                hasFreed = true;
             } else {
                 needed += file.channel().size();
             }
         }
         bytes = needed;
+        return hasFreed;
     }
 
     /** Makes a file a spare one. Called on the reader's thread, when nobody reads from the file any more. */
@@ -209,24 +222,15 @@ final class JournalCleaner {
         }
     }
 
-    /**
-     * Copies what is needed of the oldest file to the newest one, if that is little.
-     *
-     * @param isReclaiming whether room is wanted now: then it suffices that little of the whole journal is needed
-     */
-    private void copyOldest(boolean isReclaiming) throws IOException {
+    /** Copies what is needed of the oldest file to the newest one, if that is little, or room is wanted and little of all is needed. */
+    private void copyOldest() throws IOException {
         Map.Entry<Long, JournalFile> oldest = journal.files().firstEntry();
-        if (oldest == null || !oldest.getValue().isComplete()) {
+        if (oldest == null || !oldest.getValue().isComplete() || isBeingMoved(oldest.getValue())) {
             return;
         }
         JournalFile file = oldest.getValue();
-        if (partitions.stream().anyMatch(partition -> !isQuiet(partition) && neededBytes(partition, file) > 0)) {
-            // Its owner is moving what is there.
-            return;
-        }
-        long needed = neededBytes(file);
-        boolean isLittle = needed <= file.channel().size() / NEEDED_PART
-                || (isReclaiming
+        boolean isLittle = isLittleNeeded(file)
+                || (isReclaiming()
                         && journal.files().values().stream()
                                         .mapToLong(this::neededBytes)
                                         .sum()
@@ -238,6 +242,18 @@ final class JournalCleaner {
                 }
             }
         }
+    }
+
+    /** Whether an owner is moving its data, of which this file has the beginning. A last few frames may stay for a long time. */
+    private boolean isBeingMoved(JournalFile file) throws IOException {
+        Map.Entry<Long, JournalFile> next = journal.files().higherEntry(file.number());
+        boolean isRest = next != null && isLittleNeeded(file) && isLittleNeeded(next.getValue());
+        return !isRest
+                && partitions.stream().anyMatch(partition -> !isQuiet(partition) && neededBytes(partition, file) > 0);
+    }
+
+    private boolean isLittleNeeded(JournalFile file) throws IOException {
+        return neededBytes(file) <= file.channel().size() / NEEDED_PART;
     }
 
     private boolean isQuiet(JournaledPartition partition) {
@@ -269,15 +285,15 @@ final class JournalCleaner {
         partition.frames().remove(run);
     }
 
-    /** Deletes spare files that take more than {@code most} bytes. */
-    private void deleteSpares(long most) throws IOException {
-        long kept = most / journal.fileBytes();
-        while (journal.spares().size() > kept) {
-            String spare = journal.spares().poll();
-            if (spare != null) {
-                directory.delete(spare);
-            }
+    /** Deletes a spare file if they take more than {@code most} bytes, and returns whether it did. */
+    private boolean deleteSpare(long most) throws IOException {
+        String spare = journal.spares().size() > most / journal.fileBytes()
+                ? journal.spares().poll()
+                : null;
+        if (spare != null) {
+            directory.delete(spare);
         }
+        return spare != null;
     }
 
     /** Lets the background thread wait until the writer has written copies. */

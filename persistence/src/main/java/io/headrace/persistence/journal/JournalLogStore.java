@@ -174,7 +174,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
             if (write(partition, after, changed)) {
                 changed.done(partition.descriptor());
                 if (after.firstFrame() > before.firstFrame()) {
-                    cleaner.clean();
+                    clean();
                 }
             }
         });
@@ -244,7 +244,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
             partitions.values().stream()
                     .max(Comparator.comparingLong(JournaledPartition::newestFile))
                     .ifPresent(this::noteEnd);
-            cleaner.clean();
+            clean();
         });
     }
 
@@ -270,11 +270,23 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
 
     /** Says how much space the disk has; to be repeated for as long as that is not enough. May be called from any thread. */
     public void spaceIs(Space space) {
-        if (cleaner.spaceIs(space) && !isCleanQueued.getAndSet(true)) {
+        if (cleaner.spaceIs(space)) {
+            cleanLater();
+        }
+    }
+
+    private void cleanLater() {
+        if (!isCleanQueued.getAndSet(true)) {
             background.execute(() -> {
                 isCleanQueued.set(false);
-                cleaner.clean();
+                clean();
             });
+        }
+    }
+
+    private void clean() {
+        if (cleaner.clean()) {
+            reader.execute(this::cleanLater);
         }
     }
 

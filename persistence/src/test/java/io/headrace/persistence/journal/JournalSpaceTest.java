@@ -16,6 +16,8 @@ import java.util.Random;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -120,6 +122,45 @@ class JournalSpaceTest {
                 assertThat(busy.reclaimBelow()).as("at frame " + frame).isZero();
             }
             assertThat(owner.read(quiet, 1)).isEqualTo(bytes(1));
+        }
+    }
+
+    /** Or the next writer would find the journal full, and all that he writes would be moved. */
+    @Test
+    void deletedDataIsFreedThoughNothingIsWrittenAnyMore() throws IOException {
+        MemoryDirectory disk = new MemoryDirectory(1);
+        try (JournalLogStore store = JournalLogStore.open(disk, LARGE, reason -> {})) {
+            PartitionLog kept = owner.open(store, "kept");
+            PartitionLog deleted = owner.open(store, "deleted");
+            owner.append(kept, bytes(1));
+            for (int frame = 1; frame <= 2 * LARGE.budgetBytes() / FRAME_BYTES; frame++) {
+                if (frame % 20 == 1) {
+                    owner.append(kept, bytes(kept.nextFrame()));
+                }
+                owner.append(deleted, bytes(frame));
+            }
+            owner.truncate(kept, 2);
+            owner.truncate(deleted, deleted.nextFrame());
+
+            eventually(() -> store.bytes() <= LARGE.budgetBytes() / 4 * 3);
+            eventually(() -> disk.list().stream()
+                            .filter(name -> JournalFile.isName(name) || JournalFile.isSpareName(name))
+                            .count()
+                    <= 64 + 2);
+            assertThat(disk.list().stream().filter(JournalFile::isSpareName))
+                    .as("files to write over")
+                    .hasSizeGreaterThan(10);
+            for (long frame = 2; frame < kept.nextFrame(); frame++) {
+                assertThat(owner.read(kept, frame)).isEqualTo(bytes(frame));
+            }
+        }
+    }
+
+    private static void eventually(BooleanSupplier condition) {
+        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        while (!condition.getAsBoolean()) {
+            assertThat(deadline - System.nanoTime()).as("time left").isPositive();
+            LockSupport.parkNanos(1_000_000);
         }
     }
 
