@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
@@ -47,7 +48,6 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletionException;
-import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
@@ -130,18 +130,11 @@ class TlsTest {
         }
     }
 
-    private static void await(String what, BooleanSupplier condition) {
-        long deadline = System.nanoTime() + Client.PATIENCE.toNanos();
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as(what).isLessThan(deadline);
-        }
-    }
-
     /** Gives the server a certificate; returns when new connections get it. */
     private static void use(Authority.Identity identity) {
         write(identity);
         for (int port : ports()) {
-            await("the certificate of port " + port, () -> isPresented(port, identity));
+            eventually("the certificate of port " + port, () -> isPresented(port, identity));
         }
     }
 
@@ -251,7 +244,7 @@ class TlsTest {
 
         int former = formerStayed();
         replace(keyFile, other.keyPem());
-        await("the broken pair is reported", () -> formerStayed() > former);
+        eventually("the broken pair is reported", () -> formerStayed() > former);
         assertThat(isPresented(controllerPort(), rsa)).isTrue();
 
         // The controller's name is always checked, that of a store if the client wants it.

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.server.ports.Addresses;
@@ -15,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -81,12 +81,12 @@ final class FullDiskIT {
     @Test
     void writersWaitWhileReadersAreServedAndGoOnWhenThereIsSpace() throws Exception {
         startWriters();
-        eventually(() -> writersWait());
+        eventually(server, () -> writersWait());
         try (StoreClient reader = new StoreClient(addresses.store())) {
             writers.get(0).assertStored(reader);
         }
         disk.resize(LARGER);
-        eventually(() -> !writersWait());
+        eventually(server, () -> !writersWait());
         awaitMore();
         assertThat(server.isAlive()).as(server.toString()).isTrue();
         assertNothingLost();
@@ -102,20 +102,20 @@ final class FullDiskIT {
         // More than is moved at once to a storage elsewhere, and far less than the journal may have now.
         try (PersistentWriter deleted = paced(0);
                 StoreClient client = new StoreClient(addresses.store())) {
-            eventually(() -> storage().getLong("logBytes") > tenth);
+            eventually(server, () -> storage().getLong("logBytes") > tenth);
             deleted.stop();
             deleted.join();
             assertThat(storage().getInteger("chunks")).isZero();
             assertThat(storage().getLong("waitingBytes")).isZero();
             deleted.delete(client);
         }
-        eventually(() -> storage().getLong("logBytes") == 0);
+        eventually(server, () -> storage().getLong("logBytes") == 0);
         assertThat(storage().getInteger("chunks")).isZero();
 
         server.kill();
         startServer("--journal-mib", "64");
         writers.add(new PersistentWriter(() -> addresses.store(), 1));
-        eventually(() -> storage().getInteger("chunks") > 0);
+        eventually(server, () -> storage().getInteger("chunks") > 0);
         assertNothingLost();
     }
 
@@ -129,10 +129,10 @@ final class FullDiskIT {
         writers.get(0).stop();
         try (PersistentWriter deleted = new PersistentWriter(() -> addresses.store(), 1);
                 StoreClient client = new StoreClient(addresses.store())) {
-            eventually(() -> writersWait());
+            eventually(server, () -> writersWait());
             deleted.stop();
             deleted.delete(client);
-            eventually(() -> !writersWait());
+            eventually(server, () -> !writersWait());
         }
         assertNothingLost();
     }
@@ -145,13 +145,13 @@ final class FullDiskIT {
         awaitMore();
         Path filler = disk.path().resolve("filler");
         disk.fill(filler);
-        eventually(() -> !server.isAlive() || writersWait());
+        eventually(server, () -> !server.isAlive() || writersWait());
         Files.delete(filler);
         // While one writer has to connect again the others must not fill it up once more.
         disk.resize(LARGEST);
         for (PersistentWriter writer : writers) {
             long before = writer.acknowledged();
-            eventually(() -> {
+            eventually(server, () -> {
                 if (!server.isAlive()) {
                     // A write had failed, after which storage cannot be trusted before it is recovered.
                     assertThat(server.awaitEnd()).isEqualTo(FatalErrors.EXIT_CODE);
@@ -169,7 +169,7 @@ final class FullDiskIT {
         for (int i = 0; i < WRITERS; i++) {
             PersistentWriter writer = paced(i);
             writers.add(writer);
-            eventually(() -> writer.acknowledged() > MORE_EVENTS);
+            eventually(server, () -> writer.acknowledged() > MORE_EVENTS);
             writer.stop();
             writer.join();
         }
@@ -200,7 +200,7 @@ final class FullDiskIT {
     private void awaitMore() throws Exception {
         for (PersistentWriter writer : writers) {
             long before = writer.acknowledged();
-            eventually(() -> writer.acknowledged() > before + MORE_EVENTS);
+            eventually(server, () -> writer.acknowledged() > before + MORE_EVENTS);
         }
     }
 
@@ -235,18 +235,6 @@ final class FullDiskIT {
         } catch (IOException e) {
             assertThat(server.awaitEnd()).as(server.toString()).isEqualTo(FatalErrors.EXIT_CODE);
             return false;
-        }
-    }
-
-    private interface Condition {
-        boolean holds() throws Exception;
-    }
-
-    private void eventually(Condition condition) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(180);
-        while (!condition.holds()) {
-            assertThat(System.nanoTime()).as(server.toString()).isLessThan(deadline);
-            TimeUnit.MILLISECONDS.sleep(20);
         }
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.server.ports.Addresses;
@@ -95,21 +96,21 @@ final class LongTermStorageIT {
             brief.stop();
             brief.join();
             try (StoreClient client = new StoreClient(addresses.store())) {
-                eventually(() -> chunks.look().haveGrown() && chunks.wereJoined(2 * ROLLOVER_BYTES));
+                eventually(server, () -> chunks.look().haveGrown() && chunks.wereJoined(2 * ROLLOVER_BYTES));
                 for (PersistentWriter writer : writers) {
                     writer.truncate(client, KEPT_EVENTS);
                 }
                 brief.delete(client);
                 deleted.add(brief);
             }
-            eventually(() -> chunks.look().wereDeleted());
+            eventually(server, () -> chunks.look().wereDeleted());
             TimeUnit.MILLISECONDS.sleep(random.nextInt(100));
             server.kill();
             start();
         }
         awaitMore();
         stopWriters();
-        eventually(() -> report().getLong("waitingBytes") == 0);
+        eventually(server, () -> report().getLong("waitingBytes") == 0);
         assertStored();
         try (StoreClient reader = new StoreClient(addresses.store())) {
             for (PersistentWriter brief : deleted) {
@@ -117,13 +118,13 @@ final class LongTermStorageIT {
             }
         }
         // Nothing is left of what the killed servers had begun.
-        eventually(() -> chunks.look().count() == report().getInteger("chunks"));
+        eventually(server, () -> chunks.look().count() == report().getInteger("chunks"));
     }
 
     @Test
     void anotherDirectoryIsRefused() throws Exception {
         awaitMore();
-        eventually(() -> report().getInteger("chunks") > 0);
+        eventually(server, () -> report().getInteger("chunks") > 0);
         server.kill();
         Path other = Files.createDirectory(temporary.resolve("other"));
         try (ServerProcess wrong = ServerProcess.standalone(
@@ -142,18 +143,18 @@ final class LongTermStorageIT {
     @Test
     void writersWaitWhileTheFilesAreAwayAndEverythingDrainsAfterwards() throws Exception {
         awaitMore();
-        eventually(() -> report().getInteger("chunks") > 0);
+        eventually(server, () -> report().getInteger("chunks") > 0);
         Path directory = temporary.resolve("data/tier2");
         Path away = temporary.resolve("away");
         Files.move(directory, away);
-        eventually(() -> report().getBoolean("writersWait"));
+        eventually(server, () -> report().getBoolean("writersWait"));
         assertThat(report().getString("state")).isEqualTo("failing");
         assertThat(report().getString("problem")).isNotEmpty();
         Files.move(away, directory);
-        eventually(() -> !report().getBoolean("writersWait"));
+        eventually(server, () -> !report().getBoolean("writersWait"));
         awaitMore();
         stopWriters();
-        eventually(() -> report().getLong("waitingBytes") == 0);
+        eventually(server, () -> report().getLong("waitingBytes") == 0);
         assertStored();
     }
 
@@ -173,7 +174,7 @@ final class LongTermStorageIT {
 
     private static void awaitMore(PersistentWriter writer) throws Exception {
         long before = writer.acknowledged();
-        eventually(() -> writer.acknowledged() > before + MORE_EVENTS);
+        eventually(server, () -> writer.acknowledged() > before + MORE_EVENTS);
     }
 
     private static JsonObject report() throws Exception {
@@ -182,17 +183,5 @@ final class LongTermStorageIT {
                 .build();
         HttpResponse<String> health = HTTP.send(request, HttpResponse.BodyHandlers.ofString());
         return new JsonObject(health.body()).getJsonObject("longTermStorage");
-    }
-
-    private interface Condition {
-        boolean holds() throws Exception;
-    }
-
-    private static void eventually(Condition condition) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(180);
-        while (!condition.holds()) {
-            assertThat(System.nanoTime()).as(server.toString()).isLessThan(deadline);
-            TimeUnit.MILLISECONDS.sleep(20);
-        }
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -35,7 +36,6 @@ import io.headrace.codecs.wire.SegmentReply.StreamSegmentInfo;
 import io.headrace.codecs.wire.SegmentRequest.GetStreamSegmentInfo;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Future;
 import io.vertx.core.net.SocketAddress;
@@ -52,7 +52,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -183,14 +182,14 @@ final class MirroredStreamTest {
         Transaction<String> transaction = writer.begin().blockingGet();
         transaction.write("k", "of a transaction").ignoreElement().blockingAwait();
         transaction.commit().blockingAwait();
-        until(() -> readAll().contains("of a transaction"));
+        eventually(() -> readAll().contains("of a transaction"));
 
         Position first = client.reader(STREAM, Serializers.utf8())
                 .events()
                 .blockingFirst()
                 .position();
         long[] time = {0};
-        until(() -> {
+        eventually(() -> {
             writer.noteTime(Instant.ofEpochMilli(++time[0])).blockingAwait();
             writer.write("k", "later").ignoreElement().blockingAwait();
             return client.reader(STREAM, Serializers.utf8())
@@ -201,20 +200,10 @@ final class MirroredStreamTest {
         });
         admin.updateStream(STREAM, StreamConfiguration.fixed(3).withRetention(new RetentionPolicy.BySize(1)))
                 .blockingAwait();
-        until(() -> {
+        eventually(() -> {
             writer.write("k", "last").ignoreElement().blockingAwait();
             // Not by reading: retention may overtake a reader.
             return admin.head(STREAM).blockingGet().offsets().getOrDefault(LOW, START) > START;
         });
-    }
-
-    private static void until(BooleanSupplier condition) {
-        Flowable.interval(20, TimeUnit.MILLISECONDS)
-                .onBackpressureDrop()
-                .filter(i -> condition.getAsBoolean())
-                .firstOrError()
-                .ignoreElement()
-                .timeout(60, TimeUnit.SECONDS)
-                .blockingAwait();
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.security.Certificates;
@@ -151,7 +152,7 @@ final class SecurityIT {
         };
         try (ServerProcess server = ServerProcess.standalone(folder, data, options)) {
             var unused = server.awaitReadyLine();
-            await(() -> String.join("\n", server.errorLines())
+            eventually(() -> String.join("\n", server.errorLines())
                     .contains("is for other.example.org, but others are sent to 127.0.0.1"));
         }
         String key = Files.readString(other.key());
@@ -177,24 +178,12 @@ final class SecurityIT {
             String first = issuerKey(port);
             byte[] formerKey = Files.readAllBytes(key);
             Files.copy(next.key(), key, StandardCopyOption.REPLACE_EXISTING);
-            await(() -> String.join("\n", server.errorLines()).contains("the former certificate stays in use"));
+            eventually(() -> String.join("\n", server.errorLines()).contains("the former certificate stays in use"));
             assertThat(issuerKey(port)).isEqualTo(first);
             Files.write(key, formerKey);
             Files.copy(next.certificate(), certificate, StandardCopyOption.REPLACE_EXISTING);
             Files.copy(next.key(), key, StandardCopyOption.REPLACE_EXISTING);
-            await(() -> !issuerKey(port).equals(first));
-        }
-    }
-
-    private interface Condition {
-        boolean holds() throws Exception;
-    }
-
-    private static void await(Condition condition) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-        while (!condition.holds()) {
-            assertThat(System.nanoTime()).isLessThan(deadline);
-            TimeUnit.MILLISECONDS.sleep(50);
+            eventually(() -> !issuerKey(port).equals(first));
         }
     }
 

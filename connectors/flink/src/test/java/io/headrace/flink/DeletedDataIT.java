@@ -2,7 +2,7 @@
 package io.headrace.flink;
 
 import static io.headrace.flink.Jobs.PATIENCE_SECONDS;
-import static io.headrace.flink.Jobs.await;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -33,7 +33,7 @@ final class DeletedDataIT extends SourceJobs {
         start(source(stream).retentionGroup(scope + "/group"), 2, "");
         awaitAll();
         StreamCut read = admin.tail(stream).blockingGet();
-        await(() -> read.equals(group.releasedCuts().blockingGet().get(stream.toString())));
+        eventually(() -> read.equals(group.releasedCuts().blockingGet().get(stream.toString())));
     }
 
     @Test
@@ -52,7 +52,7 @@ final class DeletedDataIT extends SourceJobs {
                 .hasMessageContaining("failOnDataLoss(false)");
         try (Logged logged = new Logged()) {
             JobClient skipping = start(source(stream).failOnDataLoss(false), 1, savepoint);
-            await(() -> Kept.of(scope).size() == 2 * KEYS);
+            eventually(() -> Kept.of(scope).size() == 2 * KEYS);
             assertThat(Kept.of(scope)).contains("0/0", "0/2").doesNotContain("0/1");
             assertThat(metrics.sum(skipping, "truncatedBytes")).isEqualTo(deleted);
             assertThat(metrics.sum(skipping, "truncatedSegments")).isZero();
@@ -80,7 +80,7 @@ final class DeletedDataIT extends SourceJobs {
                 .hasMessageContaining("failOnDataLoss(false)");
         try (Logged logged = new Logged()) {
             JobClient skipping = start(source(stream).failOnDataLoss(false), 1, savepoint);
-            await(() -> Kept.of(scope).size() == 2 * KEYS);
+            eventually(() -> Kept.of(scope).size() == 2 * KEYS);
             assertThat(Kept.of(scope)).contains("0/0", "0/3").doesNotContain("0/1", "0/2");
             assertThat(metrics.sum(skipping, "truncatedSegments")).isEqualTo(2);
             assertThat(logged.text()
@@ -175,7 +175,7 @@ final class DeletedDataIT extends SourceJobs {
         admin.sealStream(stream).blockingAwait();
         try (Logged logged = new Logged()) {
             JobClient job = start(source, 2, "");
-            await(() -> logged.text().contains(stream + " is sealed, and was read to its end"));
+            eventually(() -> logged.text().contains(stream + " is sealed, and was read to its end"));
             awaitAll();
             return job;
         }

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-import static io.headrace.flink.Jobs.await;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.EventWriter;
@@ -45,7 +45,7 @@ final class EventTimeIT extends SourceJobs {
                 .map(new Kept(scope))
                 .sinkTo(new DiscardingSink<>());
         start(env);
-        await(() -> {
+        eventually(() -> {
             write(stream, 1);
             return Kept.of(scope).stream().anyMatch(time -> Long.parseLong(time) > 0);
         });
@@ -65,7 +65,7 @@ final class EventTimeIT extends SourceJobs {
                 .map(new Kept(scope))
                 .sinkTo(new DiscardingSink<>());
         start(env);
-        await(() -> {
+        eventually(() -> {
             write(busy, 1);
             return Kept.of(scope).stream().anyMatch(time -> Long.parseLong(time) > 0);
         });
@@ -105,7 +105,7 @@ final class EventTimeIT extends SourceJobs {
         }
         write(stream, 5);
         startMarkingLate(ahead, stream, 1);
-        await(() -> Kept.of(scope).size() == 1 + written * KEYS);
+        eventually(() -> Kept.of(scope).size() == 1 + written * KEYS);
         assertThat(Kept.of(scope)).noneMatch(event -> event.startsWith("late"));
     }
 
@@ -117,10 +117,10 @@ final class EventTimeIT extends SourceJobs {
         for (int time = 1000; time < 1005; time++) {
             String event = "ahead/" + time;
             write(ahead, event);
-            await(() -> Kept.of(scope).contains(event));
+            eventually(() -> Kept.of(scope).contains(event));
         }
         write(behind, "behind/1");
-        await(() -> Kept.of(scope).size() == 6);
+        eventually(() -> Kept.of(scope).size() == 6);
         assertThat(Kept.of(scope)).contains("behind/1");
     }
 
@@ -137,7 +137,7 @@ final class EventTimeIT extends SourceJobs {
         start(env);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         int[] time = {0};
-        await(() -> {
+        eventually(() -> {
             time[0]++;
             writer.writeAll(Flowable.range(0, KEYS).map(i -> i + "/0"), event -> event)
                     .andThen(writer.noteTime(Instant.ofEpochMilli(time[0])))
@@ -166,7 +166,7 @@ final class EventTimeIT extends SourceJobs {
         noteTimesUntilReached(stream, 1000);
         try (Logged logged = new Logged()) {
             admin.sealStream(stream).blockingAwait();
-            await(() -> logged.text().contains(stream + " is sealed"));
+            eventually(() -> logged.text().contains(stream + " is sealed"));
         }
         // By then the subtask knows it, too.
         Jobs.savepoint(job, folder.resolve("savepoints"));
@@ -177,7 +177,7 @@ final class EventTimeIT extends SourceJobs {
     private void noteTimesUntilReached(StreamName stream, long fromMillis) {
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         long[] time = {fromMillis};
-        await(() -> {
+        eventually(() -> {
             writer.write("k/0")
                     .ignoreElement()
                     .andThen(writer.noteTime(Instant.ofEpochMilli(++time[0])))
@@ -207,19 +207,19 @@ final class EventTimeIT extends SourceJobs {
         int[] time = {0};
         int[] heldBack = {0};
         // Before the alignment is in force, the younger event may come later by chance; but not ten times in a row.
-        await(() -> {
+        eventually(() -> {
             heldBack[0] = isHeldBack(fast, slow, time) ? heldBack[0] + 1 : 0;
             return heldBack[0] == 10;
         });
         write(slow, "slow/1000000");
-        await(() -> Kept.of(scope).contains("fast/" + (100_000 + time[0])));
+        eventually(() -> Kept.of(scope).contains("fast/" + (100_000 + time[0])));
     }
 
     private boolean isHeldBack(StreamName fast, StreamName slow, int[] time) {
         time[0]++;
         write(fast, "fast/" + (100_000 + time[0]));
         write(slow, "slow/" + time[0]);
-        await(() -> Kept.of(scope).contains("slow/" + time[0]));
+        eventually(() -> Kept.of(scope).contains("slow/" + time[0]));
         return !Kept.of(scope).contains("fast/" + (100_000 + time[0]));
     }
 

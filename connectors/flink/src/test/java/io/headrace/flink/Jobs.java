@@ -1,14 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.apache.flink.core.execution.JobClient;
 import org.apache.flink.core.execution.SavepointFormatType;
 import org.apache.flink.runtime.checkpoint.CheckpointException;
@@ -20,14 +19,6 @@ public final class Jobs {
     public static final long PATIENCE_SECONDS = 300;
 
     private Jobs() {}
-
-    public static void await(BooleanSupplier condition) {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("patience").isLessThan(end);
-            Completable.timer(20, TimeUnit.MILLISECONDS).blockingAwait();
-        }
-    }
 
     /** For what processes of their own have to do, which may take minutes. */
     public static void awaitLong(Callable<Boolean> condition) {
@@ -43,7 +34,7 @@ public final class Jobs {
     /** Takes a savepoint as soon as all tasks run. The job goes on, and commits nothing because of it. */
     public static String savepoint(JobClient job, Path folder) {
         String[] taken = {""};
-        await(() -> {
+        eventually(() -> {
             assertThat(job.getJobStatus().join().isGloballyTerminalState())
                     .as("has ended")
                     .isFalse();
@@ -67,7 +58,7 @@ public final class Jobs {
     /** Ends a job with a savepoint, as soon as all of its tasks run. */
     public static String stop(JobClient job, Path folder) {
         String[] taken = {""};
-        await(() -> {
+        eventually(() -> {
             taken[0] = job.stopWithSavepoint(false, folder.toUri().toString(), SavepointFormatType.DEFAULT)
                     .orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS)
                     .exceptionally(Jobs::notAllRun)
@@ -89,6 +80,6 @@ public final class Jobs {
     public static void cancel(JobClient job) {
         // One that has ended refuses.
         job.cancel().exceptionally(refused -> null).join();
-        await(() -> job.getJobStatus().join().isGloballyTerminalState());
+        eventually(() -> job.getJobStatus().join().isGloballyTerminalState());
     }
 }

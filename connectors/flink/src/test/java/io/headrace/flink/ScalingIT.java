@@ -2,7 +2,7 @@
 package io.headrace.flink;
 
 import static io.headrace.flink.Jobs.PATIENCE_SECONDS;
-import static io.headrace.flink.Jobs.await;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.StreamName;
@@ -79,7 +79,7 @@ final class ScalingIT extends SourceJobs {
             scale(stream, segments);
         }
         write(stream, 10);
-        await(() -> Set.copyOf(Kept.of(scope)).size() == written * KEYS);
+        eventually(() -> Set.copyOf(Kept.of(scope)).size() == written * KEYS);
         // What was repeated counts when it came last: from then on nobody goes back.
         List<String> backwards = new ArrayList<>(Kept.of(scope));
         Collections.reverse(backwards);
@@ -98,7 +98,7 @@ final class ScalingIT extends SourceJobs {
             scale(stream, 1 + parallelism);
             int before = Kept.of(scope).size();
             write(stream, 5);
-            await(() -> Kept.of(scope).size() > before);
+            eventually(() -> Kept.of(scope).size() > before);
             savepoint = stop(job);
             write(stream, 5);
             scale(stream, parallelism);
@@ -125,14 +125,14 @@ final class ScalingIT extends SourceJobs {
         JobClient job = start(rarelyCheckpointed(source(stream).handOverWait(Duration.ofDays(1)), Duration.ofDays(1)));
         awaitAll();
         // The pause begins with a checkpoint.
-        await(() -> cluster.triggerCheckpoint(job.getJobID())
+        eventually(() -> cluster.triggerCheckpoint(job.getJobID())
                 .handle((path, failure) -> failure == null)
                 .join());
-        await(() -> metrics.sum(job, "unassignedSplits") == 0);
+        eventually(() -> metrics.sum(job, "unassignedSplits") == 0);
         scale(stream, 1);
         write(stream, 5);
-        await(() -> metrics.sum(job, "unassignedSplits") == 1);
-        await(() -> {
+        eventually(() -> metrics.sum(job, "unassignedSplits") == 1);
+        eventually(() -> {
             cluster.triggerCheckpoint(job.getJobID()).join();
             return metrics.sum(job, "unassignedSplits") == 0;
         });
@@ -147,7 +147,7 @@ final class ScalingIT extends SourceJobs {
         @Override
         public String deserialize(byte[] event) {
             BOTH.countDown();
-            await(() -> BOTH.getCount() == 0);
+            eventually(() -> BOTH.getCount() == 0);
             return super.deserialize(event);
         }
     }

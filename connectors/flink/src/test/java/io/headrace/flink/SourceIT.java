@@ -3,7 +3,7 @@ package io.headrace.flink;
 
 import static io.headrace.connector.Seconds.nextSecond;
 import static io.headrace.flink.Jobs.PATIENCE_SECONDS;
-import static io.headrace.flink.Jobs.await;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -174,7 +174,7 @@ final class SourceIT extends SourceJobs {
                 .map(new Kept(scope))
                 .sinkTo(new DiscardingSink<>());
         start(env);
-        await(() -> {
+        eventually(() -> {
             write(stream, 1);
             return !Kept.of(scope).isEmpty();
         });
@@ -193,7 +193,7 @@ final class SourceIT extends SourceJobs {
         JobClient job;
         try (Logged logged = new Logged()) {
             job = start(source, 2, "");
-            await(() -> logged.text().contains("Beginning to read " + first));
+            eventually(() -> logged.text().contains("Beginning to read " + first));
         }
         write(stream("other", 1), "other/0");
         write(first, 5);
@@ -234,12 +234,12 @@ final class SourceIT extends SourceJobs {
                 .map(new Gate())
                 .sinkTo(new DiscardingSink<>());
         JobClient job = start(env);
-        await(() -> metrics.sum(job, "pendingBytes") > 0);
+        eventually(() -> metrics.sum(job, "pendingBytes") > 0);
         assertThat(metrics.sum(job, "pendingBytes")).isBetween(length(stream) / 2, length(stream));
         assertThat(metrics.sum(job, "pendingRecords")).isPositive();
         Gate.OPENED.countDown();
-        await(() -> metrics.sum(job, "pendingBytes") == 0);
-        await(() -> metrics.sum(job, "numBytesIn") >= length(stream));
+        eventually(() -> metrics.sum(job, "pendingBytes") == 0);
+        eventually(() -> metrics.sum(job, "numBytesIn") >= length(stream));
     }
 
     private static final class Unreadable extends AbstractDeserializationSchema<String> {

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-import static io.headrace.flink.Jobs.await;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.Administration;
@@ -154,7 +154,7 @@ abstract class SourceJobs {
     }
 
     void awaitAll() {
-        await(() -> Kept.of(scope).size() >= written * KEYS);
+        eventually(() -> Kept.of(scope).size() >= written * KEYS);
         assertThat(Kept.disorder(Kept.of(scope))).isEmpty();
         assertThat(Kept.of(scope)).hasSize(written * KEYS);
     }

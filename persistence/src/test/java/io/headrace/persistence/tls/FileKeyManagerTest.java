@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.tls;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,9 +12,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,7 +40,7 @@ class FileKeyManagerTest {
         assertThat(keys.chooseEngineServerAlias("RSA", null, null)).isNull();
 
         Files.move(next, file, StandardCopyOption.REPLACE_EXISTING);
-        await(() -> !shown(keys).equals(first));
+        eventually(() -> !shown(keys).equals(first));
         // A handshake that has begun goes on with what it began with.
         assertThat(keys.getCertificateChain(alias)[0]).isEqualTo(first);
         assertThat(keys.getPrivateKey(alias)).isNotNull();
@@ -58,13 +56,5 @@ class FileKeyManagerTest {
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("one.pem");
         assertThat(shown(keys)).isEqualTo(first);
-    }
-
-    private static void await(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).isLessThan(deadline);
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
-        }
     }
 }

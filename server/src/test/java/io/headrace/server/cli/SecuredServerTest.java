@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.security.AccountFile;
@@ -27,8 +28,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.HttpsURLConnection;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -167,13 +166,13 @@ final class SecuredServerTest {
     void administratorsSeeWhoDidWhat() throws Exception {
         asAdministrator("scope", "create", "plant");
         asAdministrator("stream", "create", "plant/raw");
-        await(() -> createOverHttp("shop") == 409);
+        eventually(() -> createOverHttp("shop") == 409);
         Path wrong = Files.writeString(folder.resolve("wrong"), WRONG);
         assertThat(as("admin", wrong, "scope", "list").exitCode()).isEqualTo(1);
         AccountFile accounts = new AccountFile(folder.resolve("data/security/accounts"), 1);
         accounts.add("guest", WRONG);
         accounts.grant("guest", "prn::/scope:plant/stream:raw", Level.READ);
-        await(() -> as("guest", wrong, "read", "plant/raw").exitCode() == 0);
+        eventually(() -> as("guest", wrong, "read", "plant/raw").exitCode() == 0);
         assertThat(as("guest", wrong, "stream", "seal", "plant/raw").exitCode()).isEqualTo(1);
         assertThat(as("guest", wrong, "bench", "write", "--stream", "plant/raw", "--seconds", "1")
                         .err())
@@ -216,7 +215,7 @@ final class SecuredServerTest {
                         "present",
                         "READ"));
         List<JsonObject> noted = new ArrayList<>();
-        await(() -> {
+        eventually(() -> {
             noted.clear();
             asAdministrator("audit", "--output", "json").out().lines().forEach(line -> noted.add(essence(line)));
             return noted.containsAll(expected);
@@ -277,7 +276,7 @@ final class SecuredServerTest {
         }
         assertThat(run(Map.of(), make).err()).contains("exists already");
         Map<String, String> guest = Map.of("HEADRACE_CERTIFICATE", certificate.toString());
-        await(() -> run(guest, "scope", "list").out().contains("plant"));
+        eventually(() -> run(guest, "scope", "list").out().contains("plant"));
         assertThat(run(guest, "tier").err()).isEmpty();
         assertThat(run(guest, "scope", "create", "shop").exitCode()).isEqualTo(1);
         assertThat(run(Map.of(), "scope", "list").exitCode()).isEqualTo(1);
@@ -289,7 +288,7 @@ final class SecuredServerTest {
                 .isEqualTo(1);
 
         asAdministrator("user", "remove", "guest", "--accounts", accounts);
-        await(() -> run(guest, "scope", "list").exitCode() == 1);
+        eventually(() -> run(guest, "scope", "list").exitCode() == 1);
     }
 
     @Test
@@ -313,18 +312,18 @@ final class SecuredServerTest {
                 "--trust",
                 ready.getString("trust"));
         String[] list = {"scope", "list", "--context", "hers"};
-        await(() -> run(Map.of(), list).out().contains("plant"));
+        eventually(() -> run(Map.of(), list).out().contains("plant"));
         assertThat(Files.readString(folder.resolve(".config/headrace/contexts")))
                 .contains("anna", password.toString())
                 .doesNotContain("the-first-password");
 
         Path next = Files.writeString(folder.resolve("next"), "the-second-password\n");
         user("password", "anna", "--password-file", next.toString());
-        await(() -> run(Map.of(), list).err().contains("Authentication failed"));
+        eventually(() -> run(Map.of(), list).err().contains("Authentication failed"));
         Files.copy(next, password, StandardCopyOption.REPLACE_EXISTING);
-        await(() -> run(Map.of(), list).out().contains("plant"));
+        eventually(() -> run(Map.of(), list).out().contains("plant"));
         user("revoke", "anna", "prn::*");
-        await(() -> run(Map.of(), list).err().contains("Authorization failed"));
+        eventually(() -> run(Map.of(), list).err().contains("Authorization failed"));
         assertThat(run(Map.of("HEADRACE_USER", "anna"), "scope", "list").err())
                 .contains("no terminal to ask for the password");
     }
@@ -346,22 +345,10 @@ final class SecuredServerTest {
     void quotasCountOverHttp() throws Exception {
         Path quotas = folder.resolve("data/security/quotas");
         Files.writeString(quotas, "admin: in=1B/s\n");
-        await(() -> createOverHttp("shop") == SILENCE);
+        eventually(() -> createOverHttp("shop") == SILENCE);
         Files.writeString(quotas, "admin: connections=0\n");
-        await(() -> createOverHttp("shop") == 429);
+        eventually(() -> createOverHttp("shop") == 429);
         Files.delete(quotas);
-        await(() -> createOverHttp("shop") == 409);
-    }
-
-    private interface Condition {
-        boolean holds() throws Exception;
-    }
-
-    private static void await(Condition condition) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-        while (!condition.holds()) {
-            assertThat(System.nanoTime()).isLessThan(deadline);
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
-        }
+        eventually(() -> createOverHttp("shop") == 409);
     }
 }

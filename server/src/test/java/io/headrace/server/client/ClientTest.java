@@ -11,7 +11,6 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.server.TestServer;
-import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.http.HttpClient;
@@ -22,8 +21,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -92,15 +89,6 @@ abstract class ClientTest {
         } catch (IOException | InterruptedException e) {
             throw new AssertionError(e);
         }
-    }
-
-    static void await(BooleanSupplier condition) {
-        Flowable.interval(20, TimeUnit.MILLISECONDS)
-                .filter(i -> condition.getAsBoolean())
-                .firstOrError()
-                .ignoreElement()
-                .timeout(PATIENCE, TimeUnit.SECONDS)
-                .blockingAwait();
     }
 
     /** Everything that is in a stream now. */

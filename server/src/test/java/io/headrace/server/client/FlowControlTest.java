@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.client;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ClientOptions;
@@ -74,7 +75,7 @@ final class FlowControlTest extends ClientTest {
         TestSubscriber<Event<byte[]>> subscriber =
                 client.reader(stream, Serializers.bytes()).events().test(1);
         Received.await(subscriber, 1);
-        await(() -> reads() - before >= 2);
+        eventually(() -> reads() - before >= 2);
         subscriber.cancel();
     }
 
@@ -162,7 +163,7 @@ final class FlowControlTest extends ClientTest {
                 .write("wake up")
                 .ignoreElement()
                 .blockingAwait();
-        await(() -> received.get() == readers);
+        eventually(() -> received.get() == readers);
         assertThat(clientThreads()).isEqualTo(threads);
         // Two for each event loop of the client: one for appends, one for all else.
         assertThat(store().getInteger("connections")).isLessThanOrEqualTo(2 * 2);
@@ -175,7 +176,7 @@ final class FlowControlTest extends ClientTest {
     void nothingIsReadOverAConnectionThatTablesAreChangedOver() {
         TableName name = new TableName(scope, "t");
         admin.createTable(name, TableConfiguration.of(1, 1)).ignoreElement().blockingAwait();
-        await(() -> store().getInteger("connections") == 0);
+        eventually(() -> store().getInteger("connections") == 0);
         try (HeadraceClient other =
                 HeadraceClient.connect(ClientOptions.of(server.controller()).withLoops(1))) {
             KeyValueTable<String, String> table =
@@ -207,7 +208,7 @@ final class FlowControlTest extends ClientTest {
     private void assertKeepsNoConnection(
             BiFunction<HeadraceClient, StreamName, Function<String, Completable>> newWriter) {
         StreamName stream = stream("a", 1);
-        await(() -> store().getInteger("connections") == 0);
+        eventually(() -> store().getInteger("connections") == 0);
         try (HeadraceClient other =
                 HeadraceClient.connect(ClientOptions.of(server.controller()).withLoops(1))) {
             Function<String, Completable> first = newWriter.apply(other, stream);
@@ -215,7 +216,7 @@ final class FlowControlTest extends ClientTest {
             Flowable.range(1, 2000)
                     .flatMapCompletable(i -> newWriter.apply(other, stream).apply("" + i), false, 100)
                     .blockingAwait();
-            await(() -> store().getInteger("connections") == 1);
+            eventually(() -> store().getInteger("connections") == 1);
             first.apply("last").blockingAwait();
         }
         assertThat(readAll(stream)).hasSize(2002).endsWith("last");
@@ -227,7 +228,7 @@ final class FlowControlTest extends ClientTest {
         StreamName bytes = stream("bytes", 1);
         TableName table = new TableName(scope, "t");
         admin.createTable(table, TableConfiguration.of(2, 4)).ignoreElement().blockingAwait();
-        await(() -> store().getInteger("connections") == 0);
+        eventually(() -> store().getInteger("connections") == 0);
         int threads = clientThreads();
         List<TestSubscriber<?>> abandoned = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
@@ -255,8 +256,8 @@ final class FlowControlTest extends ClientTest {
         }
         assertThat(abandoned).allSatisfy(reading -> reading.awaitDone(PATIENCE, TimeUnit.SECONDS)
                 .assertError(ClosedException.class));
-        await(() -> store().getInteger("connections") == 0);
-        await(() -> clientThreads() <= threads);
+        eventually(() -> store().getInteger("connections") == 0);
+        eventually(() -> clientThreads() <= threads);
     }
 
     /** Event loops of all clients and servers of this process. */

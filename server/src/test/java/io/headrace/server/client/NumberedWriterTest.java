@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.client;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -136,7 +137,7 @@ final class NumberedWriterTest extends ClientTest {
             NumberedWriter<String> earlier =
                     other.numberedWriter(stream, "p", Serializers.utf8(), WriterOptions.defaults());
             var beginning = earlier.last().test();
-            await(() -> slow.lost() > 0);
+            eventually(() -> slow.lost() > 0);
             NumberedWriter<String> later = writer(stream, "p");
             assertThat(later.last().blockingGet()).isEqualTo(10);
             slow.heal();
@@ -300,7 +301,7 @@ final class NumberedWriterTest extends ClientTest {
         deleteUpper(stream);
         // Whoever looks takes over, and the former writer notes nothing any more: so each is looked at once.
         AtomicInteger looked = new AtomicInteger();
-        await(() -> writer(stream, "p" + looked.getAndIncrement())
+        eventually(() -> writer(stream, "p" + looked.getAndIncrement())
                         .last()
                         .onErrorReturnItem(-1L)
                         .blockingGet()

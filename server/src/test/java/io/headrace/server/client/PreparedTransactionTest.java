@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.client;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -72,9 +73,9 @@ final class PreparedTransactionTest extends ClientTest {
         });
         assertThat(transactions.commitAll(List.of(second, first.id()), "job", 4).blockingGet())
                 .isTrue();
-        await(() -> readAll(stream).equals(List.of("2", "1")));
+        eventually(() -> readAll(stream).equals(List.of("2", "1")));
         transactions.abortAll("other").blockingAwait();
-        await(() -> transactions.open().isEmpty().blockingGet());
+        eventually(() -> transactions.open().isEmpty().blockingGet());
         assertThat(readAll(stream)).containsExactly("2", "1");
     }
 
@@ -97,7 +98,7 @@ final class PreparedTransactionTest extends ClientTest {
                         .commitAll(List.of(again), "job", 2)
                         .blockingGet())
                 .isInstanceOf(NotFoundException.class);
-        await(() -> readAll(stream).equals(List.of("1")));
+        eventually(() -> readAll(stream).equals(List.of("1")));
     }
 
     /** The client gives up, and the program begins again with other transactions, which have the same events. */
@@ -122,7 +123,7 @@ final class PreparedTransactionTest extends ClientTest {
                         .blockingGet())
                 .isFalse();
         client.transactions(stream).abortAll("job").blockingAwait();
-        await(() -> client.transactions(stream).open().isEmpty().blockingGet());
+        eventually(() -> client.transactions(stream).open().isEmpty().blockingGet());
         assertThat(readAll(stream)).containsExactly("1");
     }
 
@@ -155,6 +156,6 @@ final class PreparedTransactionTest extends ClientTest {
                     .hasCauseInstanceOf(UnsupportedOperationException.class);
             transaction.commit().blockingAwait();
         }
-        await(() -> readAll(stream).equals(List.of("1")));
+        eventually(() -> readAll(stream).equals(List.of("1")));
     }
 }

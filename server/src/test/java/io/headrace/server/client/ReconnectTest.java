@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.client;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.Administration;
@@ -239,7 +240,7 @@ final class ReconnectTest {
         TestObserver<Void> written = writer.writeAll(
                         Flowable.range(1, events).map(ReconnectTest::numbered).doOnComplete(() -> isAllTaken.set(true)))
                 .test();
-        ClientTest.await(() -> isAllTaken.get() && proxy.swallowedBytes() - before >= 12 << 20);
+        eventually(() -> isAllTaken.get() && proxy.swallowedBytes() - before >= 12 << 20);
         proxy.cutAll();
         written.awaitDone(ClientTest.PATIENCE, TimeUnit.SECONDS).assertComplete();
 
@@ -260,6 +261,6 @@ final class ReconnectTest {
     /** Probes are enough for that. */
     private static void cutOnce() {
         proxy.cut(1, 1);
-        ClientTest.await(() -> proxy.cutsLeft() == 0);
+        eventually(() -> proxy.cutsLeft() == 0);
     }
 }

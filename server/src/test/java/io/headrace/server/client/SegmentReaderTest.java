@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.client;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.Event;
@@ -41,14 +42,14 @@ final class SegmentReaderTest extends ClientTest {
             reader.add(whole(one, segment));
         }
         TestSubscriber<SegmentEvent<String>> reading = reader.events().test();
-        await(() -> events(reading).size() == 400);
+        eventually(() -> events(reading).size() == 400);
         reader.add(whole(other, 0));
         write(other, 400, 500);
-        await(() -> events(reading).size() == 500);
+        eventually(() -> events(reading).size() == 500);
         assertOrder(events(reading), 10, 500);
         Map<Long, Long> lengths = admin.tail(one).blockingGet().offsets();
         admin.sealStream(one).blockingAwait();
-        await(() -> ends(reading).size() == 4);
+        eventually(() -> ends(reading).size() == 4);
         lengths.forEach(
                 (segment, length) -> assertThat(ends(reading)).contains(new Finished<>(name(one, segment), length)));
         reading.assertNotComplete().cancel();
@@ -64,14 +65,14 @@ final class SegmentReaderTest extends ClientTest {
         reader.pause(name(one, 0));
         write(one, 0, 10);
         write(other, 10, 20);
-        await(() -> events(reading).size() == 10);
+        eventually(() -> events(reading).size() == 10);
         assertThat(events(reading)).contains("0/10").doesNotContain("0/0");
         reader.resume(name(one, 0));
-        await(() -> events(reading).size() == 20);
+        eventually(() -> events(reading).size() == 20);
         reader.remove(name(other, 0));
         write(other, 20, 30);
         write(one, 30, 40);
-        await(() -> events(reading).size() == 30);
+        eventually(() -> events(reading).size() == 30);
         assertThat(events(reading)).contains("0/30").doesNotContain("0/20");
         reading.cancel();
     }
@@ -88,10 +89,10 @@ final class SegmentReaderTest extends ClientTest {
         reader.add(whole(one, 0));
         reader.add(whole(other, 0));
         TestSubscriber<SegmentEvent<String>> reading = reader.events().test();
-        await(() -> events(reading).size() == 10 && !ends(reading).isEmpty());
+        eventually(() -> events(reading).size() == 10 && !ends(reading).isEmpty());
         assertThat(ends(reading)).containsExactly(new Truncated<>(name(one, 0), left));
         reader.add(new SegmentRange(one, 0, left, Long.MAX_VALUE));
-        await(() -> events(reading).size() == 20);
+        eventually(() -> events(reading).size() == 20);
         reading.cancel();
     }
 
@@ -103,7 +104,7 @@ final class SegmentReaderTest extends ClientTest {
         write(stream, 10, 20);
         reader.add(new SegmentRange(stream, 0, 0, end));
         TestSubscriber<SegmentEvent<String>> reading = reader.events().test();
-        await(() -> !ends(reading).isEmpty());
+        eventually(() -> !ends(reading).isEmpty());
         assertThat(ends(reading)).containsExactly(new Finished<>(name(stream, 0), end));
         assertThat(events(reading)).hasSize(10);
         reading.cancel();
@@ -125,12 +126,12 @@ final class SegmentReaderTest extends ClientTest {
         for (int written = 1; written <= 20; written++) {
             int all = written;
             write(slow, all - 1, all);
-            await(() -> events(reading).size() == all);
+            eventually(() -> events(reading).size() == all);
         }
         // One for each event of the slow one; the fast one may have had a read under way.
         assertThat(reads() - before).isLessThanOrEqualTo(21);
         reader.resume(name(fast, 0));
-        await(() -> events(reading).size() == 2020);
+        eventually(() -> events(reading).size() == 2020);
         reading.cancel();
     }
 
@@ -146,12 +147,12 @@ final class SegmentReaderTest extends ClientTest {
         double before = reads();
         reader.add(whole(busy, 0));
         TestSubscriber<SegmentEvent<String>> reading = reader.events().test(1);
-        await(() -> !reading.values().isEmpty());
-        await(() -> reads() - before >= 2);
+        eventually(() -> !reading.values().isEmpty());
+        eventually(() -> reads() - before >= 2);
         reader.add(whole(other, 0));
         reading.request(1);
         // The first segment has not run low, so this read is of the other one.
-        await(() -> reads() - before >= 3);
+        eventually(() -> reads() - before >= 3);
         reading.cancel();
     }
 
@@ -164,12 +165,12 @@ final class SegmentReaderTest extends ClientTest {
         reader.add(whole(stream, 0));
         TestSubscriber<SegmentEvent<String>> reading = reader.events().test(0);
         reading.request(1);
-        await(() -> !reading.values().isEmpty());
+        eventually(() -> !reading.values().isEmpty());
         reading.request(1);
-        await(() -> reading.values().size() == 2);
+        eventually(() -> reading.values().size() == 2);
         assertThat(events(reading)).hasSizeBetween(2, 2 * 261);
         reading.request(Long.MAX_VALUE);
-        await(() -> events(reading).size() == 1200);
+        eventually(() -> events(reading).size() == 1200);
         reading.cancel();
         reader.events().test().assertError(IllegalStateException.class);
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ClientOptions;
@@ -25,8 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +41,6 @@ final class TestCluster implements AutoCloseable {
     private static final int BUS = 3;
 
     private static final int CONNECT_MILLIS = 6_000;
-    private static final long PATIENCE_SECONDS = 120;
 
     /** Names are known by the file of {@link Network#hosts} only, to Vert.x as well. */
     private static final String JAVA_OPTIONS = "-Xms64m -Xmx512m -Dvertx.disableDnsResolver=true -Djdk.net.hosts.file=";
@@ -250,7 +248,7 @@ final class TestCluster implements AutoCloseable {
     void awaitServing(Party party) throws Exception {
         process(party).awaitReadyLine();
         switch (party.kind()) {
-            case ZOOKEEPER -> await(party + " has joined the ensemble", () -> hasJoined(party));
+            case ZOOKEEPER -> eventually(party + " has joined the ensemble", () -> hasJoined(party));
             case BOOKIE -> {}
             case NODE -> awaitView(party + " is known", view -> view.nodes().containsKey(party.host()));
         }
@@ -275,7 +273,7 @@ final class TestCluster implements AutoCloseable {
 
     /** Waits until ZooKeeper knows the cluster to be so. */
     void awaitView(String what, Predicate<ClusterView> expected) throws Exception {
-        await(what, () -> {
+        eventually(what, () -> {
             try {
                 ClusterAdmin connected = admin;
                 if (connected == null) {
@@ -296,14 +294,6 @@ final class TestCluster implements AutoCloseable {
         if (admin != null) {
             admin.close();
             admin = null;
-        }
-    }
-
-    private static void await(String what, BooleanSupplier condition) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as(what).isLessThan(deadline);
-            TimeUnit.MILLISECONDS.sleep(50);
         }
     }
 

@@ -15,8 +15,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -101,15 +99,5 @@ abstract class GatewayTest {
     /** Bytes that the store has sent to its clients, of which the HTTP port is one. */
     static long bytesRead() throws Exception {
         return get("/health").getJsonObject("store").getLong("bytesSent");
-    }
-
-    static void await(BooleanSupplier condition) throws InterruptedException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime())
-                    .as("did not happen within " + PATIENCE)
-                    .isLessThan(deadline);
-            TimeUnit.MILLISECONDS.sleep(10);
-        }
     }
 }

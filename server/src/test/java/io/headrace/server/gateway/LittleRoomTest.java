@@ -2,6 +2,7 @@
 package io.headrace.server.gateway;
 
 import static io.headrace.server.gateway.Peer.message;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
@@ -149,7 +150,7 @@ final class LittleRoomTest extends GatewayTest {
             for (int i = 0; i < 5; i++) {
                 slow.add(ask(events("a") + "?from=earliest", "text/event-stream"));
             }
-            await(() -> slow.stream().anyMatch(LittleRoomTest::hasMuch));
+            eventually(() -> slow.stream().anyMatch(LittleRoomTest::hasMuch));
             assertThat(bytesRead() - before).isLessThan(2 * LARGE_BYTES);
         } finally {
             for (Socket socket : slow) {
@@ -168,7 +169,7 @@ final class LittleRoomTest extends GatewayTest {
             for (int i = 0; i < 5; i++) {
                 slow.add(ask(entry, "*/*"));
             }
-            await(() -> slow.stream().anyMatch(LittleRoomTest::hasMuch));
+            eventually(() -> slow.stream().anyMatch(LittleRoomTest::hasMuch));
             assertThat(bytesRead() - before).isLessThan(2L * bytes);
         } finally {
             for (Socket socket : slow) {
@@ -185,7 +186,7 @@ final class LittleRoomTest extends GatewayTest {
         String entry = putEntry(1_000_000);
         try (Socket event = ask(events("a") + "?from=earliest", "text/event-stream");
                 Socket value = ask(entry, "*/*")) {
-            await(() -> hasMuch(event) && hasMuch(value));
+            eventually(() -> hasMuch(event) && hasMuch(value));
             for (String path : List.of(entry, events("a") + "?from=earliest")) {
                 HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + authority + path))
                         .timeout(PATIENCE)
@@ -205,7 +206,7 @@ final class LittleRoomTest extends GatewayTest {
         String path = events("a") + "?from=earliest&limit=1000";
         try (Socket stream = ask(path, "text/event-stream");
                 Socket page = ask(path, "*/*")) {
-            await(() -> hasMuch(stream) && hasMuch(page));
+            eventually(() -> hasMuch(stream) && hasMuch(page));
             List<Channel> slow = List.copyOf(connections);
             HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + authority + path))
                     .timeout(PATIENCE)

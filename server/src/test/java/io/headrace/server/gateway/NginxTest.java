@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.gateway;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -88,7 +89,7 @@ final class NginxTest extends GatewayTest {
             List<String> command = List.of(
                     program.get().toString(), "-p", directory.toString(), "-e", "stderr", "-c", settings.toString());
             Nginx nginx = new Nginx(OutsideProgram.start(directory, command), URI.create("http://" + address));
-            await(() -> nginx.program.onExit().isDone() || nginx.answers());
+            eventually(() -> nginx.program.onExit().isDone() || nginx.answers());
             if (!nginx.program.onExit().isDone()) {
                 return nginx;
             }

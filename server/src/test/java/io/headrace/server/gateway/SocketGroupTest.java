@@ -2,6 +2,7 @@
 package io.headrace.server.gateway;
 
 import static io.headrace.server.gateway.Peer.message;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.Event;
@@ -140,7 +141,7 @@ final class SocketGroupTest extends GatewayTest {
             second.send(acknowledge(last));
             second.send(message("unsubscribe", "g"));
             assertThat(second.json()).isEqualTo(message("ended", "g"));
-            await(() -> group.readers().blockingGet().isEmpty());
+            eventually(() -> group.readers().blockingGet().isEmpty());
         }
         assertThat(done.stream().sorted().toList()).isEqualTo(numbers(100));
     }
@@ -160,13 +161,13 @@ final class SocketGroupTest extends GatewayTest {
                 // an event that was on its way
             }
         }
-        await(() -> group.readers().blockingGet().isEmpty());
+        eventually(() -> group.readers().blockingGet().isEmpty());
         assertThat(group.lag().blockingGet().values())
                 .extracting(StreamLag::bytes)
                 .containsExactly(18L);
         String measured = "headrace_reader_group_unread_bytes{group=\"" + scope + "/g\"} 18.0\n";
         String behind = "headrace_reader_group_behind_seconds{group=\"" + scope + "/g\"} ";
-        await(() -> {
+        eventually(() -> {
             String metrics = HTTP.sendAsync(request("/metrics").build(), BodyHandlers.ofString())
                     .join()
                     .body();
@@ -282,8 +283,8 @@ final class SocketGroupTest extends GatewayTest {
             number(peer.json());
         }
         write(400, 500);
-        await(() -> group.readers().blockingGet().equals(Set.of("other")));
-        await(() -> union(acknowledged, other).size() == 500);
+        eventually(() -> group.readers().blockingGet().equals(Set.of("other")));
+        eventually(() -> union(acknowledged, other).size() == 500);
         assertThat(acknowledged).isNotEmpty().doesNotHaveDuplicates();
         assertThat(other.values().stream().map(event -> Integer.parseInt(event.value())))
                 .doesNotHaveDuplicates()
@@ -293,7 +294,7 @@ final class SocketGroupTest extends GatewayTest {
 
     /** Both have something to read. */
     private void awaitShares(int segments) throws InterruptedException {
-        await(() -> {
+        eventually(() -> {
             SortedMap<String, Integer> shares =
                     group.distribution().blockingGet().segments();
             return shares.values().stream().mapToInt(Integer::intValue).sum() == segments
@@ -305,7 +306,7 @@ final class SocketGroupTest extends GatewayTest {
     /** Acknowledges all that comes, until so many have been read by the two of them. */
     private static void readAll(int count, Peer peer, List<Integer> acknowledged, TestSubscriber<Event<String>> other)
             throws InterruptedException {
-        await(() -> {
+        eventually(() -> {
             for (String next = peer.poll(); next != null; next = peer.poll()) {
                 JsonObject event = new JsonObject(next);
                 acknowledged.add(number(event));

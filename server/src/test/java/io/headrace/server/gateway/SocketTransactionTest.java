@@ -2,6 +2,7 @@
 package io.headrace.server.gateway;
 
 import static io.headrace.server.gateway.Peer.message;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.json.JsonObject;
@@ -46,7 +47,7 @@ final class SocketTransactionTest extends GatewayTest {
 
     /** It is certain that the events will be seen before they are. */
     private void awaitStored(int count) throws Exception {
-        await(() -> {
+        eventually(() -> {
             try {
                 return stored().size() == count;
             } catch (Exception e) {
@@ -135,7 +136,7 @@ final class SocketTransactionTest extends GatewayTest {
             assertThat(peer.send(publish(resumed, 2)).json()).isEqualTo(message("published", "p2"));
             assertThat(peer.send(about("commit", resumed)).json()).isEqualTo(about("committed", resumed));
             awaitStored(2);
-            await(() -> status(peer, left).equals("ABORTED"));
+            eventually(() -> status(peer, left).equals("ABORTED"));
             assertThat(stored()).containsExactly(0, 2);
         }
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.wire.AppendReply.DataAppended;
@@ -47,7 +48,7 @@ final class FlowControlTest {
     @AfterEach
     void close() {
         store.logs.letGo();
-        TestStore.eventually(
+        eventually(
                 "nothing waits for peers that are gone",
                 () -> store.node.unsent().inFlight() == 0);
         store.close();
@@ -81,7 +82,7 @@ final class FlowControlTest {
             store.logs.hold();
             int blocks = 600;
             CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(client, blocks));
-            TestStore.eventually("reading stops", () -> store.node.counters().pauses() > 0);
+            eventually("reading stops", () -> store.node.counters().pauses() > 0);
             // The bound, the append that reached it, and the rest of the last read.
             assertThat(store.node.counters().bytesReceived()).isLessThan(MIB + 4 * BLOCK);
             assertThat(store.node.requestBytes().inFlight()).isLessThan(MIB + 2 * BLOCK);
@@ -89,7 +90,7 @@ final class FlowControlTest {
             awaitAcknowledgement(client, blocks);
             writing.get(30, TimeUnit.SECONDS);
         }
-        TestStore.eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
+        eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
     }
 
     /** Its own keep-alives get no answer, and a client closes a silent connection. */
@@ -113,7 +114,7 @@ final class FlowControlTest {
                 WireClient second = writer(other, "s/b/0.#epoch.0")) {
             store.logs.hold();
             CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(first, 200));
-            TestStore.eventually("reading stops", () -> store.node.counters().pauses() > 0);
+            eventually("reading stops", () -> store.node.counters().pauses() > 0);
             assertThat(store.node.requestBytes().inFlight()).isLessThan(2 * MIB + 2 * BLOCK);
             second.append(other, 1, 1, new byte[BLOCK], ID);
             store.logs.letGo();
@@ -128,13 +129,12 @@ final class FlowControlTest {
         WireClient client = writer(WRITER, SEGMENT);
         store.logs.hold();
         CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(client, 600));
-        TestStore.eventually("reading stops", () -> store.node.counters().pauses() > 0);
+        eventually("reading stops", () -> store.node.counters().pauses() > 0);
         client.close();
         assertThat(writing.handle((nothing, failure) -> failure).join()).hasCauseInstanceOf(UncheckedIOException.class);
         store.logs.letGo();
-        TestStore.eventually(
-                "the connection is gone", () -> store.node.counters().open() == 0);
-        TestStore.eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
+        eventually("the connection is gone", () -> store.node.counters().open() == 0);
+        eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
     }
 
     private void fill(int blocks) {
@@ -142,7 +142,7 @@ final class FlowControlTest {
             write(client, blocks);
             awaitAcknowledgement(client, blocks);
         }
-        TestStore.eventually("the writer is gone", () -> store.node.counters().open() == 0);
+        eventually("the writer is gone", () -> store.node.counters().open() == 0);
     }
 
     /**
@@ -161,7 +161,7 @@ final class FlowControlTest {
             }
             long next = reads + asked + 1;
             client.send(new ReadSegment(SEGMENT, asked, MIB, "", ID));
-            TestStore.eventually(
+            eventually(
                     "there is a reply, or reading stops", () -> counters.reads() == next || counters.pauses() > pauses);
         }
     }
@@ -193,12 +193,12 @@ final class FlowControlTest {
             for (int event = 1; event <= appends; event++) {
                 client.append(WRITER, event, 1, new byte[8 << 10], ID);
             }
-            TestStore.eventually("there is data", () -> heldReplies() == appends);
+            eventually("there is data", () -> heldReplies() == appends);
             long before = PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
             WireCommand[] all = new WireCommand[reads];
             Arrays.fill(all, new ReadSegment(SEGMENT, 0, 2 * MIB, "", ID));
             reader.send(all);
-            TestStore.eventually("all are executed", () -> heldReplies() == appends + reads);
+            eventually("all are executed", () -> heldReplies() == appends + reads);
             assertThat(PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory() - before)
                     .isLessThan(32 * MIB);
             store.logs.letGo();
@@ -228,8 +228,7 @@ final class FlowControlTest {
             frozen.send(reads);
             other.send(new ReadSegment(SEGMENT, 0, 100, "", ID));
             assertThat(other.read(SegmentRead.class).data().readableBytes()).isEqualTo(100);
-            TestStore.eventually(
-                    "the connection is cut", () -> store.node.counters().open() == 1);
+            eventually("the connection is cut", () -> store.node.counters().open() == 1);
             other.send(new ReadSegment(SEGMENT, 0, MIB, "", ID));
             assertThat(other.read(SegmentRead.class).data().readableBytes()).isEqualTo(MIB);
         }
@@ -241,8 +240,7 @@ final class FlowControlTest {
         WireClient client = store.connect();
         askUntilReadingStops(client);
         client.close();
-        TestStore.eventually(
-                "the connection is gone", () -> store.node.counters().open() == 0);
+        eventually("the connection is gone", () -> store.node.counters().open() == 0);
     }
 
     @Test
@@ -254,12 +252,11 @@ final class FlowControlTest {
             for (int i = 0; i < 40; i++) {
                 client.send(new ReadSegment(SEGMENT, i, MIB, "", ID));
             }
-            TestStore.eventually(
+            eventually(
                     "more is under way than the kernels buffer",
                     () -> store.node.counters().bytesSent() - before > MIB);
             client.sendBytes(new byte[] {0, 0, 0, 99, 0, 0, 0, 0});
-            TestStore.eventually(
-                    "the connection is cut", () -> store.node.counters().open() == 0);
+            eventually("the connection is cut", () -> store.node.counters().open() == 0);
         }
     }
 
@@ -284,12 +281,11 @@ final class FlowControlTest {
         store.logs.hold();
         try (WireClient client = store.connect()) {
             client.send(new MergeSegmentsBatch(ID, SEGMENT, Collections.nCopies(sources, SEGMENT), ""));
-            TestStore.eventually(
-                    "it counts", () -> store.node.requestBytes().inFlight() > (long) sources * SEGMENT.length());
+            eventually("it counts", () -> store.node.requestBytes().inFlight() > (long) sources * SEGMENT.length());
             store.logs.letGo();
             client.read(NoSuchSegment.class);
         }
-        TestStore.eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
+        eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
     }
 
     @Test
@@ -329,8 +325,7 @@ final class FlowControlTest {
                 }
                 reader.send(new GetStreamSegmentInfo(ID, SEGMENT, "")).read(StreamSegmentInfo.class);
             }
-            TestStore.eventually(
-                    "the reader is gone", () -> store.node.counters().open() == 1);
+            eventually("the reader is gone", () -> store.node.counters().open() == 1);
             client.append(WRITER, 1, 1, new byte[BLOCK], ID).read(DataAppended.class);
         }
     }

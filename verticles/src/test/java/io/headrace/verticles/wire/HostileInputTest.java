@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
@@ -58,7 +59,7 @@ final class HostileInputTest {
     }
 
     private List<String> messages() {
-        TestStore.eventually("a line in the log", () -> !log.list.isEmpty());
+        eventually("a line in the log", () -> !log.list.isEmpty());
         return log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
     }
 
@@ -187,8 +188,7 @@ final class HostileInputTest {
                 client.assertClosed();
             }
         }
-        TestStore.eventually(
-                "only the bystander is left", () -> store.node.counters().open() == 1);
+        eventually("only the bystander is left", () -> store.node.counters().open() == 1);
         assertThat(store.node.counters().closedByError()).isEqualTo(30);
         assertThat(messages()).hasSizeLessThan(30);
     }
@@ -205,8 +205,7 @@ final class HostileInputTest {
             }
             first.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
             second.close();
-            TestStore.eventually(
-                    "there is room again", () -> small.node.counters().open() == 1);
+            eventually("there is room again", () -> small.node.counters().open() == 1);
             try (WireClient fourth = small.connect()) {
                 fourth.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
             }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
@@ -59,8 +60,7 @@ final class PartialFramesTest {
     @AfterEach
     void close() {
         ((Logger) LoggerFactory.getLogger(WireNode.class)).detachAppender(log);
-        TestStore.eventually(
-                "all connections are gone", () -> store.node.counters().open() == 0);
+        eventually("all connections are gone", () -> store.node.counters().open() == 0);
         assertThat(store.node.partialFrames().inFlight()).isZero();
         store.close();
     }
@@ -82,8 +82,7 @@ final class PartialFramesTest {
         for (int i = 0; i < 200; i++) {
             clients.add(store.connect().sendBytes(begin(15 * MIB, 100)));
         }
-        TestStore.eventually(
-                "all has arrived", () -> store.node.partialFrames().inFlight() == 200 * (HEADER_BYTES + 100));
+        eventually("all has arrived", () -> store.node.partialFrames().inFlight() == 200 * (HEADER_BYTES + 100));
         assertServes();
         clients.forEach(WireClient::close);
     }
@@ -95,8 +94,7 @@ final class PartialFramesTest {
             client.createSegment("s/a/0.#epoch.0");
             client.setUp(writer, "s/a/0.#epoch.0", SETUP, Long.MIN_VALUE);
             client.send(new AppendBlock(writer, Unpooled.wrappedBuffer(new byte[MIB])));
-            TestStore.eventually(
-                    "the block has arrived", () -> store.node.partialFrames().inFlight() == MIB);
+            eventually("the block has arrived", () -> store.node.partialFrames().inFlight() == MIB);
         }
     }
 
@@ -138,8 +136,7 @@ final class PartialFramesTest {
                     },
                     task -> new Thread(task).start()));
         }
-        TestStore.eventually(
-                "the bound is reached", () -> store.node.partialFrames().inFlight() >= 4 * MIB);
+        eventually("the bound is reached", () -> store.node.partialFrames().inFlight() >= 4 * MIB);
         assertServes();
         assertThat(store.node.partialFrames().inFlight()).isLessThan((4 + 16 + 4) * MIB);
         writeUntilAcknowledged(new UUID(5, 6), new byte[MIB]);
@@ -198,7 +195,7 @@ final class PartialFramesTest {
             store.node.holdAppends(true);
             long before = store.node.counters().pauses();
             client.append(writer, 1, 1, new byte[1000], SETUP);
-            TestStore.eventually("reading stops", () -> store.node.counters().pauses() > before);
+            eventually("reading stops", () -> store.node.counters().pauses() > before);
             client.read(KeepAlive.class);
             assertServes();
             store.node.holdAppends(false);
@@ -229,7 +226,7 @@ final class PartialFramesTest {
             assertThat(client.send(get).read(TableRead.class).entries()).hasSize(1);
             long before = store.node.counters().pauses();
             client.send(put);
-            TestStore.eventually("reading stops", () -> store.node.counters().pauses() > before);
+            eventually("reading stops", () -> store.node.counters().pauses() > before);
             store.node.holdAppends(false);
             client.read(TableEntriesUpdated.class);
         }
@@ -256,7 +253,7 @@ final class PartialFramesTest {
     }
 
     private List<String> messages() {
-        TestStore.eventually("a line in the log", () -> !log.list.isEmpty());
+        eventually("a line in the log", () -> !log.list.isEmpty());
         return log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.wire.AppendCommand.AppendBlock;
@@ -184,8 +185,7 @@ final class WireAppendsTest {
         client.send(new AppendBlock(WRITER, Unpooled.wrappedBuffer(large)));
         client.sendBytes(Arrays.copyOf(WireClient.appendBytes(WRITER, 2, 1, large, ID), large.length / 2));
         client.close();
-        TestStore.eventually(
-                "the connection is gone", () -> store.node.counters().closed.sum() == 1);
+        eventually("the connection is gone", () -> store.node.counters().closed.sum() == 1);
         store.logs.letGo();
 
         try (WireClient again = store.connect()) {
@@ -203,7 +203,7 @@ final class WireAppendsTest {
         store.logs.failIdle(store.partitionOf(SEGMENT), LogException.Kind.UNAVAILABLE);
         HostedPartition<?, ?> partition =
                 Objects.requireNonNull(store.partitions.at(store.partitions.indexOf(SEGMENT)));
-        TestStore.eventually("it is lost", () -> partition.state() == HostedPartition.State.OPENING);
+        eventually("it is lost", () -> partition.state() == HostedPartition.State.OPENING);
     }
 
     @Test
@@ -224,11 +224,9 @@ final class WireAppendsTest {
         begin();
         loseThePartition();
         client.send(new SealSegment(ID, SEGMENT, ""));
-        TestStore.eventually(
-                "the request has arrived", () -> store.node.requestBytes().inFlight() > 0);
+        eventually("the request has arrived", () -> store.node.requestBytes().inFlight() > 0);
         client.close();
-        TestStore.eventually(
-                "the connection is gone", () -> store.node.counters().open() == 0);
+        eventually("the connection is gone", () -> store.node.counters().open() == 0);
         store.logs.failOpens(0);
         try (WireClient other = store.connect()) {
             other.setUp(WRITER, SEGMENT, ID, Long.MIN_VALUE);

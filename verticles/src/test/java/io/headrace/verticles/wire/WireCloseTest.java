@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
-import static io.headrace.verticles.wire.TestStore.eventually;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 
 import io.headrace.codecs.wire.WireCommand.Hello;
 import io.headrace.codecs.wire.WireCommand.KeepAlive;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.wire.AppendCommand.SetupAppend;
@@ -223,7 +224,7 @@ final class WireRequestsTest {
             assertThat(another.segment()).isNotEqualTo(name);
             assertThat(client.ask(new GetStreamSegmentInfo(ID, name, ""))).isInstanceOf(StreamSegmentInfo.class);
         }
-        TestStore.eventually(
+        eventually(
                 "the transient segment is deleted",
                 () -> client.ask(new GetStreamSegmentInfo(ID, name, "")) instanceof NoSuchSegment);
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.wire.AppendCommand.SetupAppend;
@@ -342,14 +343,14 @@ final class WireTablesTest {
                 client.send(update(FIXED, entry("abc", ANY, value)));
             }
         });
-        TestStore.eventually("reading stops", () -> store.node.counters().pauses() > 0);
+        eventually("reading stops", () -> store.node.counters().pauses() > 0);
         assertThat(store.node.requestBytes().inFlight()).isBetween((long) MIB, (long) MIB + (256 << 10));
         store.logs.letGo();
         for (int i = 0; i < updates; i++) {
             client.read(TableEntriesUpdated.class);
         }
         writing.join();
-        TestStore.eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
+        eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
     }
 
     @Test
@@ -358,7 +359,7 @@ final class WireTablesTest {
         Arrays.setAll(keys, i -> "k" + (10 + i));
         store.logs.hold();
         client.send(update(FIXED, entry("abc", ANY, "1")), read(FIXED, keys));
-        TestStore.eventually("the replies wait", () -> store.node.requestBytes().inFlight() >= 15L * (256 << 10));
+        eventually("the replies wait", () -> store.node.requestBytes().inFlight() >= 15L * (256 << 10));
         store.logs.letGo();
         client.read(TableEntriesUpdated.class);
         assertThat(client.read(TableRead.class).entries()).hasSize(keys.length);
@@ -374,12 +375,12 @@ final class WireTablesTest {
                 client.send(read(FIXED, "abc"));
             }
         });
-        TestStore.eventually("reading stops", () -> store.node.counters().pauses() > 0);
+        eventually("reading stops", () -> store.node.counters().pauses() > 0);
         for (int i = 0; i < reads; i++) {
             assertThat(client.read(TableRead.class).entries()).hasSize(1);
         }
         asking.join();
-        TestStore.eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
+        eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
         client.send(read(FIXED, "abc"), read(FIXED, "abc"));
     }
 }

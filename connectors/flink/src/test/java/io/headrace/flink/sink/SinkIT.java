@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.sink;
 
-import static io.headrace.flink.Jobs.await;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -166,8 +166,8 @@ final class SinkIT {
         assertThat(open(other)).hasSize(2).allMatch(OpenTransaction::isPrepared);
 
         JobClient restored = copy(from, sink(usual).name("left"), subtasks, savepoint);
-        await(() -> METRICS.sum(restored, "numRecordsSend") == 1);
-        await(() -> {
+        eventually(() -> METRICS.sum(restored, "numRecordsSend") == 1);
+        eventually(() -> {
             Jobs.savepoint(restored, folder);
             return open(other).isEmpty();
         });
@@ -229,15 +229,15 @@ final class SinkIT {
         server.kill();
         try {
             job = start(env);
-            await(() -> METRICS.sum(job, "numRecordsSend") == 3);
+            eventually(() -> METRICS.sum(job, "numRecordsSend") == 3);
             Jobs.savepoint(job, folder);
             assertThat(METRICS.sum(job, "currentSendTime")).isZero();
         } finally {
             server.restart();
         }
         // The events have waited for the server.
-        await(() -> METRICS.sum(job, "currentSendTime") > 0);
-        await(() -> read(stream).size() == 3);
+        eventually(() -> METRICS.sum(job, "currentSendTime") > 0);
+        eventually(() -> read(stream).size() == 3);
         assertThat(read(stream)).containsExactly("0", "1", "2");
     }
 
@@ -298,7 +298,7 @@ final class SinkIT {
     private static void send(JobClient job, StreamName from, String event) {
         long before = METRICS.sum(job, "numRecordsSend");
         client.writer(from, Serializers.utf8()).write(event).ignoreElement().blockingAwait();
-        await(() -> METRICS.sum(job, "numRecordsSend") > before);
+        eventually(() -> METRICS.sum(job, "numRecordsSend") > before);
     }
 
     private static StreamName stream(String name) {
@@ -316,7 +316,7 @@ final class SinkIT {
 
     /** All events, once all transactions have ended. */
     private static List<String> read(StreamName stream) {
-        await(() -> open(stream).isEmpty());
+        eventually(() -> open(stream).isEmpty());
         return client.reader(stream, Serializers.utf8())
                 .until(client.administration().tail(stream).blockingGet())
                 .events()

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.sink;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,7 +14,6 @@ import io.headrace.client.Transaction;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.connector.ConnectionOptions;
 import io.headrace.connector.HeadraceServer;
-import io.headrace.flink.Jobs;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.schedulers.Schedulers;
@@ -121,12 +121,12 @@ final class TransactionCommitterIT {
         FormerStarts present = new FormerStarts(stream, name, Set.of("job.1.aaaa"), client);
         assertThat(present.toKeep()).extracting(WrittenStream::writer).containsExactly("job.0.bbbb", "job.1.aaaa");
         present.abortOnce();
-        Jobs.await(() -> present.toKeep().equals(List.of(new WrittenStream(stream.toString(), "job.0.bbbb"))));
+        eventually(() -> present.toKeep().equals(List.of(new WrittenStream(stream.toString(), "job.0.bbbb"))));
 
         StreamName none = new StreamName("shop", "none");
         FormerStarts deleted = new FormerStarts(none, name, Set.of("job.1.aaaa"), client);
         deleted.abortOnce();
-        Jobs.await(() -> deleted.toKeep().isEmpty());
+        eventually(() -> deleted.toKeep().isEmpty());
         deleted.written();
         assertThat(deleted.toKeep()).isNotEmpty();
     }

@@ -2,6 +2,7 @@
 package io.headrace.flink.table;
 
 import static io.headrace.connector.Seconds.nextSecond;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.EventWriter;
@@ -123,7 +124,7 @@ final class TablesIT {
             write(from, "{\"page\":\"home\"}");
             JobClient job = sql.executeSql(insertion).getJobClient().orElseThrow();
             try {
-                Jobs.await(() -> !read(to).isEmpty());
+                eventually(() -> !read(to).isEmpty());
                 Jobs.savepoint(job, savepoints);
             } finally {
                 Jobs.cancel(job);
@@ -186,11 +187,11 @@ final class TablesIT {
             EventWriter<String> writer = client.writer(clicks, Serializers.utf8());
             click(writer, "10:10", "11:10", "13:10");
             writer.noteTime(Instant.parse("2026-01-01T11:00:00Z")).blockingAwait();
-            Jobs.await(() -> !read(counts).isEmpty());
+            eventually(() -> !read(counts).isEmpty());
             // By the times of the events this one would be late.
             click(writer, "11:20");
             writer.noteTime(Instant.parse("2026-01-01T12:00:00Z")).blockingAwait();
-            Jobs.await(() -> read(counts).size() > 1);
+            eventually(() -> read(counts).size() > 1);
             assertThat(read(counts))
                     .containsExactlyInAnyOrder("{\"hour\":10,\"clicks\":10}", "{\"hour\":11,\"clicks\":20}");
         } finally {
@@ -222,7 +223,7 @@ final class TablesIT {
                 .replace("PASSWORD_FILE", server.said("passwordFile"))
                 .replace("TRUST", server.said("trust"));
         environment().executePlan(PlanReference.fromJsonString(plan)).await();
-        Jobs.await(() -> !read(to).isEmpty());
+        eventually(() -> !read(to).isEmpty());
         assertThat(read(to)).containsExactly("{\"customer\":\"ann\",\"amount\":30,\"origin\":\"shop/planned-from\"}");
     }
 
@@ -331,7 +332,7 @@ final class TablesIT {
 
     private List<String> read(StreamName stream) {
         // A job ends when its commit is decided; the events are seen a moment later.
-        Jobs.await(() -> client.transactions(stream)
+        eventually(() -> client.transactions(stream)
                 .open()
                 .all(one -> one.status() != Transaction.Status.COMMITTING)
                 .blockingGet());
