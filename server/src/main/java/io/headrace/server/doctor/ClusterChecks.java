@@ -16,6 +16,7 @@ import io.headrace.verticles.net.Endpoint;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.headrace.verticles.zookeeper.ClusterException;
 import java.net.URI;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,13 +37,17 @@ final class ClusterChecks {
     }
 
     void run(String zooKeeper, Findings to) throws InterruptedException {
-        boolean hasNodes = zooKeeper(zooKeeper, to) && cluster(zooKeeper, to);
+        List<String> reachable = reachable(zooKeeper, to);
+        boolean hasNodes = !reachable.isEmpty() && cluster(zooKeeper, reachable, to);
         storage(hasNodes, to);
     }
 
     /** Returns whether it has nodes that live. */
-    private boolean cluster(String zooKeeper, Findings to) throws InterruptedException {
+    private boolean cluster(String zooKeeper, List<String> reachable, Findings to) throws InterruptedException {
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_MILLIS)) {
+            for (String server : reachable) {
+                joined(server, to);
+            }
             Optional<ClusterFacts> facts = admin.facts();
             Optional<Quorums> used = facts.isEmpty() ? Optional.empty() : used(zooKeeper);
             bookies(admin.bookies(), quorums(used, to), to);
@@ -83,24 +88,40 @@ final class ClusterChecks {
         }
     }
 
-    private static boolean zooKeeper(String servers, Findings to) {
-        boolean any = false;
+    /** Returns those of the servers whose ports are open. */
+    private static List<String> reachable(String servers, Findings to) {
+        List<String> reachable = new ArrayList<>();
         for (String server : servers.split(",", -1)) {
+            String address = server.strip().replaceAll("/.*", "");
             Optional<String> failure;
             try {
-                failure = Probe.connect(Endpoint.parse(server.strip().replaceAll("/.*", "")));
+                failure = Probe.connect(Endpoint.parse(address));
             } catch (IllegalArgumentException e) {
                 failure = Optional.of(String.valueOf(e.getMessage()));
             }
-            any |= failure.isEmpty();
-            failure.ifPresentOrElse(
-                    reason -> to.problem(
-                            "ZooKeeper",
-                            server + " cannot be reached: " + reason,
-                            "start it, or correct --" + Settings.ZOOKEEPER.name()),
-                    () -> to.ok("ZooKeeper", server + " is there"));
+            if (failure.isPresent()) {
+                to.problem(
+                        "ZooKeeper",
+                        server + " cannot be reached: " + failure.get(),
+                        "start it, or correct --" + Settings.ZOOKEEPER.name());
+            } else {
+                reachable.add(address);
+            }
         }
-        return any;
+        return reachable;
+    }
+
+    /** A server's port is also open while it has not joined the others, but then it gives no session. */
+    private static void joined(String server, Findings to) throws InterruptedException {
+        try {
+            ClusterAdmin.connect(server, CONNECT_MILLIS).close();
+            to.ok("ZooKeeper", server + " is there");
+        } catch (ClusterException e) {
+            to.problem(
+                    "ZooKeeper",
+                    server + " serves no clients, though others do",
+                    "stop no other server until it has joined them; if it has not just started, its log says why");
+        }
     }
 
     private Optional<Quorums> used(String zooKeeper) throws InterruptedException {

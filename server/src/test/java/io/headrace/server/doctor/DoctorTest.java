@@ -1,8 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.doctor;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.persistence.ensemble.TestEnsemble;
 import io.headrace.security.Certificates;
 import io.headrace.server.TestServer;
 import io.headrace.server.doctor.Finding.Level;
@@ -28,7 +30,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.Set;
+import java.util.concurrent.FutureTask;
+import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
+import org.apache.zookeeper.server.quorum.QuorumPeerMain;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -317,6 +323,36 @@ final class DoctorTest {
         found(Level.PROBLEM, "long-term storage", "none is named");
         checks.storage(true, findings);
         found(Level.WARNING, "long-term storage", "--tier2");
+    }
+
+    @Test
+    void aServerOfZooKeeperThatHasNotJoinedTheOthersIsAProblem() throws Exception {
+        Properties properties = new Properties();
+        properties.putAll(Map.of("initLimit", "10", "syncLimit", "10", "admin.enableServer", "false"));
+        Endpoint alone = new Endpoint("127.0.0.1", TestPorts.next());
+        properties.setProperty("clientPortAddress", alone.host());
+        properties.setProperty("clientPort", Integer.toString(alone.port()));
+        properties.setProperty("dataDir", directory.toString());
+        for (int id = 1; id <= 3; id++) {
+            properties.setProperty("server." + id, "127.0.0.1:" + TestPorts.next() + ":" + TestPorts.next());
+        }
+        Files.writeString(directory.resolve("myid"), "1");
+        QuorumPeerConfig config = new QuorumPeerConfig();
+        config.parseProperties(properties);
+        QuorumPeerMain withoutMajority = new QuorumPeerMain();
+        new Thread(new FutureTask<>(() -> {
+                    withoutMajority.runFromConfig(config);
+                    return config;
+                }))
+                .start();
+        try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"))) {
+            eventually(() -> Probe.connect(alone).isEmpty());
+            new ClusterChecks(settings(), Optional.empty()).run(alone + "," + ensemble.connectString(), findings);
+            found(Level.PROBLEM, "ZooKeeper", alone + " serves no clients");
+            found(Level.OK, "ZooKeeper", ensemble.connectString() + " is there");
+        } finally {
+            withoutMajority.close();
+        }
     }
 
     /** Who only looks at a cluster does not say on how many bookies its logs are. */
