@@ -36,7 +36,11 @@ x-zookeeper: &zookeeper
   <<: *headrace
   volumes: ["data:/var/lib/headrace"]
   environment: *settings
-  healthcheck: {test: "bash -c '</dev/tcp/$$HOSTNAME/2181'", interval: 5s, start_period: 1m}
+  # Its port is open before it has joined the others. If the next one were replaced then, there would be no majority.
+  healthcheck:
+    test: echo srvr | openssl s_client -quiet -cert /run/secrets/cluster.pem -connect $$(hostname):2181 2>&1 | grep Mode
+    interval: 5s
+    start_period: 5m
 
 services:
   zookeeper-1:
