@@ -217,7 +217,7 @@ public final class Settings {
             "N",
             16,
             1 << 20,
-            320,
+            256,
             "Memory for the newest data and for data read back, in MiB, shared by all partitions. It is direct memory:"
                     + " more of it may need a larger -XX:MaxDirectMemorySize in HEADRACE_JAVA_OPTS.");
 
