@@ -14,8 +14,10 @@ import org.HdrHistogram.Histogram;
 
 /** How long a lone append takes, and how many events a second are acknowledged when as many are written as can be. */
 final class Writes {
-    private static final int LONE_APPENDS_WARM_UP = 1_000;
-    private static final int LONE_APPENDS = 2_000;
+    /** Code that runs once for each append has hardly run under a flood, and takes some 20,000 lone appends to be compiled. */
+    private static final int LONE_WARM_UP_SECONDS = 20;
+
+    private static final int LONE_APPENDS = 5_000;
     private static final long PATIENCE_SECONDS = 60;
 
     /** Until both JVMs have compiled most of what they will. */
@@ -57,13 +59,14 @@ final class Writes {
         Histogram nanos = new Histogram(3);
         byte[] event = new byte[1_024];
         Semaphore acknowledged = new Semaphore(0);
-        for (int i = 0; i < LONE_APPENDS_WARM_UP + LONE_APPENDS; i++) {
+        long warm = System.nanoTime() + TimeUnit.SECONDS.toNanos(LONE_WARM_UP_SECONDS);
+        while (nanos.getTotalCount() < LONE_APPENDS) {
             long start = System.nanoTime();
             writer.write("key", event, acknowledged::release);
             if (!acknowledged.tryAcquire(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
                 throw new IllegalStateException("a lone append is not acknowledged");
             }
-            if (i >= LONE_APPENDS_WARM_UP) {
+            if (start - warm > 0) {
                 nanos.recordValue(System.nanoTime() - start);
             }
         }
