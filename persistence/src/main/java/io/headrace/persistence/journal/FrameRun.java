@@ -89,11 +89,11 @@ final class FrameRun {
         return file.read(partition, frame, position(frame), length(frame), allocator);
     }
 
-    /** Bytes of the frames from {@code frame} on. */
-    long bytesFrom(long frame) {
+    /** Bytes that the entries of the frames from {@code frame} on take in a file: whole sectors. */
+    long bytesFrom(String partition, long frame) {
         long bytes = 0;
         for (long each = Math.max(frame, firstFrame); each < end(); each++) {
-            bytes += length(each);
+            bytes += JournalFile.roundUp((long) EntryHeader.bytes(partition) + length(each), JournalFile.SECTOR_BYTES);
         }
         return bytes;
     }

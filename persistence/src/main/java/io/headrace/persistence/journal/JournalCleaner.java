@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
  * Frees files of the journal, the oldest first. All of it runs on the background thread, which may block.
  *
  * <p>When there is more than the budget allows, it says which frames are in the way, and copies what quiet partitions need of
- * them if that is little compared with what becomes free. An oldest file of which little is needed is copied earlier.
+ * them if that is little compared with what becomes free. An oldest file of which little is needed is copied earlier;
+ * for a partition that is not quiet only if as little is needed of the next one.
  *
  * <p>When the journal is nearly full, and for as long as it would soon be full again, data may not stay in it: owners move it
  * while it is in memory. Later they would have to read it back.
@@ -182,23 +183,29 @@ final class JournalCleaner {
         return hasFreed;
     }
 
-    /** Makes a file a spare one. Called on the reader's thread, when nobody reads from the file any more. */
+    /** Makes a file a spare one, or deletes it. Called on the reader's thread, when nobody reads from the file any more. */
     private void free(JournalFile file) {
         if (isStuck) {
             return;
         }
         try {
+            // One from the time of a larger budget would be written in part only, and then be copied for looking empty.
+            boolean isTooLarge = file.channel().size() > journal.fileBytes() / 4 * 5;
             file.channel().close();
             String spare = JournalFile.spareName(file.number());
             directory.rename(JournalFile.name(file.number()), spare);
-            journal.spares().add(spare);
+            if (isTooLarge) {
+                directory.delete(spare);
+            } else {
+                journal.spares().add(spare);
+            }
         } catch (SyncFailedException e) {
             isStuck = true;
             onFailure.accept(file + " cannot be renamed: " + e);
         } catch (IOException e) {
             // Later files have to stay as well: a start would miss them between this one and the rest.
             isStuck = true;
-            LOG.warn("{} cannot be renamed: no space will be freed until the next start", file, e);
+            LOG.warn("{} cannot be freed: no space will be freed until the next start", file, e);
         }
     }
 
@@ -269,7 +276,7 @@ final class JournalCleaner {
     private static long neededBytes(JournaledPartition partition, JournalFile file) {
         long needed = 0;
         for (FrameRun run : partition.frames().in(file)) {
-            needed += run.bytesFrom(partition.descriptor().firstFrame());
+            needed += run.bytesFrom(partition.name(), partition.descriptor().firstFrame());
         }
         return needed;
     }

@@ -47,10 +47,9 @@
  * <p><b>Space.</b> Files are freed from the oldest on, as soon as no partition needs a frame in them, and are written over
  * later: their blocks are allocated already, so a sync need not wait for the file system's own journal. Before there are more
  * files than the budget allows, owners are asked to move their data ({@code PartitionLog.reclaimBelow}), and not to let new data
- * stay until less is written. What little is still needed in the oldest file then, frames of quiet partitions, is copied to the
- * newest one; if it is at most a quarter of that file, already from three quarters of the
- * budget on. On a disk that is short of space the same
- * happens below the budget, one file after the other.
+ * stay until less is written. What little is still needed in the oldest file then, and is not being moved, is copied to the
+ * newest one; if its entries take at most a quarter of that file, already from three quarters of the budget on. On a disk that
+ * is short of space the same happens below the budget, one file after the other.
  */
 @NullMarked
 package io.headrace.persistence.journal;

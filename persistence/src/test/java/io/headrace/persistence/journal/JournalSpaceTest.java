@@ -155,6 +155,49 @@ class JournalSpaceTest {
         }
     }
 
+    /** Each takes a sector. By their lengths alone a full file would look nearly empty, and be copied again and again. */
+    @Test
+    void aFileThatIsFullOfSmallFramesIsNotCopied() throws IOException {
+        MemoryDirectory disk = new MemoryDirectory(1);
+        try (JournalLogStore store = JournalLogStore.open(disk, OPTIONS, reason -> {})) {
+            PartitionLog quiet = owner.open(store, "quiet");
+            PartitionLog other = owner.open(store, "other");
+            for (int frame = 0; frame < (BUDGET_BYTES - FILE_BYTES) / JournalFile.SECTOR_BYTES; frame++) {
+                owner.append(quiet, new byte[20]);
+            }
+            for (int round = 0; round < 3; round++) {
+                owner.append(other, new byte[20]);
+                owner.truncate(other, other.nextFrame()); // waits for the thread that cleans
+            }
+            assertThat(owner.read(quiet, 1)).hasSize(20); // and for the one that frees
+            assertThat(store.bytes()).isGreaterThan(BUDGET_BYTES / 4 * 3);
+            assertThat(disk.list()).contains(JournalFile.name(1));
+        }
+    }
+
+    /** Only a part of them would be written, so they would look nearly empty as well. */
+    @Test
+    void filesOfALargerBudgetAreNotKeptToBeWrittenOver() throws IOException {
+        MemoryDirectory disk = new MemoryDirectory(1);
+        JournalOptions former = new JournalOptions(Path.of("unused"), 8 * FILE_BYTES, LARGE.budgetBytes());
+        try (JournalLogStore store = JournalLogStore.open(disk, former, reason -> {})) {
+            PartitionLog log = owner.open(store, "busy");
+            for (int frame = 1; frame <= 100; frame++) {
+                owner.append(log, bytes(frame));
+            }
+        }
+        try (JournalLogStore store = JournalLogStore.open(disk, LARGE, reason -> {})) {
+            PartitionLog log = owner.open(store, "busy");
+            for (int frame = 101; frame <= 200; frame++) {
+                owner.append(log, bytes(frame));
+                owner.truncate(log, frame);
+            }
+        }
+        for (String name : disk.list()) {
+            assertThat(disk.open(name).size()).as(name).isLessThan(2 * FILE_BYTES);
+        }
+    }
+
     @Test
     void aFullDiskEndsTheStoreAndLosesNothing() throws IOException {
         MemoryDirectory disk = new MemoryDirectory(1);
