@@ -27,6 +27,7 @@ final class FlowControl {
     private final ByteBudget unsent;
     private final PartialFrame partialFrame;
     private int requests;
+    private long bytesOfRequests;
     private int reads;
 
     /** Whether the next command was found to be one that waits while the node holds writers. */
@@ -70,11 +71,13 @@ final class FlowControl {
     /** Counts a request other than an append or a read. */
     void requestSubmitted(int bytes) {
         requests++;
+        bytesOfRequests += bytes;
         requestBytes.reserve(bytes);
     }
 
     void requestAnswered(int bytes) {
         requests--;
+        bytesOfRequests -= bytes;
         requestBytes.release(bytes);
     }
 
@@ -264,7 +267,12 @@ final class FlowControl {
         return true;
     }
 
-    /** Releases what the connection has in flight, except for replies, whose owners do that. */
+    /** Counts an append that is answered when the connection is gone. Thread-safe. */
+    void appendDiscarded(int bytes) {
+        node.requestBytes().release(bytes);
+    }
+
+    /** Releases what the connection has in flight, except for replies and appends: those take memory until their owners do that. */
     void close() {
         isClosed = true;
         if (permit != null) {
@@ -274,6 +282,7 @@ final class FlowControl {
             share.disconnected();
         }
         partialFrame.close();
-        requestBytes.release(requestBytes.inFlight());
+        requestBytes.release(bytesOfRequests);
+        bytesOfRequests = 0;
     }
 }

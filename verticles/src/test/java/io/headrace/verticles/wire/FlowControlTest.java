@@ -137,6 +137,20 @@ final class FlowControlTest {
         eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
     }
 
+    /** Or peers that come, write and go would fill the memory while a partition is slow. */
+    @Test
+    void appendsOfAPeerThatHasGoneCountUntilTheyAreAnswered() {
+        try (WireClient client = writer(WRITER, SEGMENT)) {
+            store.logs.hold();
+            write(client, 4);
+            eventually("they have arrived", () -> store.node.requestBytes().inFlight() > 4 * BLOCK);
+        }
+        eventually("the connection is gone", () -> store.node.counters().open() == 0);
+        assertThat(store.node.requestBytes().inFlight()).isGreaterThan(4 * BLOCK);
+        store.logs.letGo();
+        eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
+    }
+
     private void fill(int blocks) {
         try (WireClient client = writer(WRITER, SEGMENT)) {
             write(client, blocks);
