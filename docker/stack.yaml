@@ -40,7 +40,8 @@ x-zookeeper: &zookeeper
   healthcheck:
     test: echo srvr | openssl s_client -quiet -cert /run/secrets/cluster.pem -connect $$(hostname):2181 2>&1 | grep Mode
     interval: 5s
-    start_period: 5m
+    # A swarm kills what it finds unhealthy, and a server that waits for a majority is best left alone: for a day.
+    retries: 17280
 
 services:
   zookeeper-1:
