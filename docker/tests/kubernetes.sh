@@ -108,7 +108,6 @@ END
   await ctr version
   ctr -n k8s.io images import /shared/images.tar
 
-  # The machines share their control groups, so the kubelets must not tidy them up.
   cat >/root/kubelet.yaml <<END
 kind: KubeletConfiguration
 apiVersion: kubelet.config.k8s.io/v1beta1
