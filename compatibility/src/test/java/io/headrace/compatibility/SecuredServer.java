@@ -40,8 +40,6 @@ final class SecuredServer implements AutoCloseable {
     /** May do everything. */
     static final String ADMIN = "root";
 
-    private static final int UNAUTHORIZED = 401;
-
     private final Path folder = Directories.temporary("security");
     private final Path accounts = folder.resolve("accounts");
     private final Map<String, String> lines = new LinkedHashMap<>();
@@ -81,7 +79,8 @@ final class SecuredServer implements AutoCloseable {
         lines.put("change", line(last, last, ""));
         write();
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-        while (get("/v1/login", last) == UNAUTHORIZED) {
+        // Not by trying to log in: a refusal takes as long as a hash of full strength.
+        while (!ask("/v1/accounts", ADMIN).body().contains('"' + last + '"')) {
             assertThat(System.nanoTime()).as("%s is known", user).isLessThan(deadline);
         }
     }

@@ -22,9 +22,8 @@ public final class ServerProcess implements AutoCloseable {
             Path.of(System.getProperty("headrace.distribution")).resolve("headrace");
     private static final String JAVA_OPTIONS = "-Xms64m -Xmx512m";
 
-    /** What the JVM of these tests has, too. */
-    private static final String MORE_OPTIONS =
-            " " + System.getProperty("headrace.compilers", "") + " -Djava.net.preferIPv4Stack=true";
+    /** Those that the JVM of these tests has, too. */
+    private static final String COMPILERS = System.getProperty("headrace.compilers", "");
 
     private static final long READY_SECONDS = 180;
     private static final long END_SECONDS = 180;
@@ -52,7 +51,10 @@ public final class ServerProcess implements AutoCloseable {
         command.addAll(Arrays.asList(arguments));
         ProcessBuilder builder =
                 new ProcessBuilder(command).redirectOutput(output.toFile()).redirectError(errors.toFile());
-        builder.environment().put("HEADRACE_JAVA_OPTS", javaOptions + MORE_OPTIONS);
+        // Without the second compiler each password takes seconds.
+        String compilers = command.contains("--security") || command.contains("user") ? "" : COMPILERS;
+        builder.environment()
+                .put("HEADRACE_JAVA_OPTS", javaOptions + " " + compilers + " -Djava.net.preferIPv4Stack=true");
         return new ServerProcess(builder.start(), output, errors);
     }
 
