@@ -49,6 +49,8 @@
     <test.jvms>3</test.jvms>
     <!-- Most end before what C2 compiles would pay, on cores that others wait for. -->
     <test.compilers>-XX:TieredStopAtLevel=1</test.compilers>
+    <!-- Which tests run, by JUnit's tags: see the profile long. -->
+    <test.tags>!long</test.tags>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-12-23T00:00:00Z</project.build.outputTimestamp>
 
@@ -439,6 +441,25 @@
   </dependencies>
 
   <profiles>
+    <!-- In place of the usual tests those that take long. -->
+    <profile>
+      <id>long</id>
+      <properties>
+        <test.tags>long</test.tags>
+      </properties>
+    </profile>
+    <!-- A test that is asked for by name runs, whatever its tags. -->
+    <profile>
+      <id>named-test</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <test.tags>any() | none()</test.tags>
+      </properties>
+    </profile>
     <!-- What a release consists of: see docs/releases.md. -->
     <profile>
       <id>release</id>
@@ -541,6 +562,7 @@
           <version>3.5.4</version>
           <configuration>
             <forkCount>${test.jvms}</forkCount>
+            <groups>${test.tags}</groups>
             <!-- By their names the longest come first this way, and none of them is left to run alone. -->
             <runOrder>reversealphabetical</runOrder>
           </configuration>
@@ -647,6 +669,7 @@
         <configuration>
           <!-- Many tests wait for something: meanwhile others run, in a JVM of their own. -->
           <forkCount>${test.jvms}</forkCount>
+          <groups>${test.tags}</groups>
           <!-- Each buffer is watched for a leak. The level paranoid also tells who used it, but needs half as much time again. -->
           <argLine>-Xmx1g -XX:MaxDirectMemorySize=1g ${test.compilers} -Dio.netty.leakDetection.level=simple -Dio.netty.leakDetection.samplingInterval=1 -Dio.netty.allocator.type=pooled -Djava.net.preferIPv4Stack=true</argLine>
           <trimStackTrace>false</trimStackTrace>

@@ -18,8 +18,9 @@
     <compat.heap>2g</compat.heap>
     <!-- These tests alone: mvn verify -pl compatibility -am -DskipTests -Dcompat.skip=false -->
     <compat.skip>${skipTests}</compat.skip>
-    <!-- For runs against another server: -Dcompat.server=... -Dcompat.cluster.skip -->
-    <compat.cluster.skip>${compat.skip}</compat.cluster.skip>
+    <!-- Which of the two executions runs: see the profile long. Against another server: -Dcompat.server=... -->
+    <compat.single.skip>${compat.skip}</compat.single.skip>
+    <compat.cluster.skip>true</compat.cluster.skip>
   </properties>
 
   <!-- The client's own versions, not the server's: nothing of the server is on this class path. -->
@@ -124,6 +125,13 @@
   </dependencies>
 
   <profiles>
+    <profile>
+      <id>long</id>
+      <properties>
+        <compat.single.skip>true</compat.single.skip>
+        <compat.cluster.skip>${compat.skip}</compat.cluster.skip>
+      </properties>
+    </profile>
     <!-- From a real Pravega to Headrace while the mirror is killed ten times. Pravega binds all addresses, so this runs in a network
          namespace of its own, where Maven is offline: mvn verify must have run before.
          mvn -f compatibility/reference/pom.xml prepare-package && mvn install -DskipTests -pl server -am &&
@@ -152,7 +160,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <skipTests>${compat.skip}</skipTests>
+          <skipTests>${compat.single.skip}</skipTests>
           <!-- One, whose classes run beside each other: they share a server, and write one report. -->
           <forkCount>1</forkCount>
           <!-- The published client can spin for ever when it is closed: far more than all of them need on a slow machine. -->

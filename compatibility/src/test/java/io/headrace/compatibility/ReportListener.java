@@ -21,7 +21,7 @@ import org.junit.platform.launcher.TestPlan;
 
 /**
  * Writes the table of all cases and their outcomes when a test run ends: {@code REPORT.md} after a full run, a file in
- * {@code target} after a run of selected tests. The run against a cluster, which is the last, adds its cases to the former. A
+ * {@code target} after a run of selected tests. The runs against a single server and a cluster each replace their own part. A
  * case with several tests passes when all of them do.
  */
 public final class ReportListener implements TestExecutionListener {
@@ -78,12 +78,14 @@ public final class ReportListener implements TestExecutionListener {
                 Path partial = Path.of("target", "REPORT-partial.md");
                 Files.createDirectories(partial.toAbsolutePath().getParent());
                 Files.writeString(partial, render());
-            } else if (Server.isCluster()) {
-                String all = Files.exists(report) ? Files.readString(report) : "";
-                int former = all.indexOf(ON_A_CLUSTER);
-                Files.writeString(report, (former < 0 ? all : all.substring(0, former)) + renderCluster());
             } else {
-                Files.writeString(report, render());
+                String all = Files.exists(report) ? Files.readString(report) : "";
+                int border = all.contains(ON_A_CLUSTER) ? all.indexOf(ON_A_CLUSTER) : all.length();
+                Files.writeString(
+                        report,
+                        Server.isCluster()
+                                ? all.substring(0, border) + renderCluster()
+                                : render() + all.substring(border));
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

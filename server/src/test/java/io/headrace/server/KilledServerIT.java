@@ -13,6 +13,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * long-term storage. With the profile {@code faults} that happens 200 times, with a report in {@code target/kills.md}.
  */
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
+@Tag("long")
 final class KilledServerIT {
     private static final int KILLS = Integer.getInteger("headrace.kills", 4);
     private static final int WRITERS = 4;

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -84,6 +85,7 @@ final class LongTermStorageIT {
 
     /** While data is flushed, chunks are rolled over, joined and deleted, and whole segments, too. */
     @Test
+    @Tag("long")
     void killsAtAnyMomentLoseNothing() throws Exception {
         Random random = new Random();
         List<PersistentWriter> deleted = new ArrayList<>();

@@ -17,12 +17,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Ten thousand segments in one partition of a server with little memory. */
 @Timeout(300)
+@Tag("long")
 final class ManySegmentsIT {
     private static final String JAVA_OPTIONS = "-Xms64m -Xmx256m";
     private static final int SEGMENTS = 10_000;

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * page prints. In that output {@code …} and numbers of more than four digits stand for anything.
  */
 @Timeout(300)
+@Tag("long")
 final class PrintedCommandsIT {
     private static final Path ROOT = Path.of("..");
     private static final Pattern SESSION = Pattern.compile("(?s)\n```\n(\\$ .*?)```\n");

@@ -36,12 +36,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clusters with access control: users get in by password, processes by certificate, and nobody else does. */
 @Timeout(300)
+@Tag("long")
 final class SecuredClusterIT {
     private static final String HERE = "127.0.0.1";
 

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -143,6 +144,7 @@ final class StandaloneIT {
 
     /** Other moments in each run. */
     @Test
+    @Tag("long")
     void endsOnSigtermAtAnyMomentOfItsStartAndStartsAgain() throws Exception {
         Path data = temporary.resolve("data");
         Random random = new Random();

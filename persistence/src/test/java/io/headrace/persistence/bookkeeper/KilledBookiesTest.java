@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Three bookies, all killed at once while they are written to: whatever was acknowledged must be there afterwards.
  * {@code -Dbookies.kills=100} does it as often.
  */
+@Tag("long")
 final class KilledBookiesTest {
     private static final int KILLS = Integer.getInteger("bookies.kills", 2);
     private static final List<String> BOOKIES = List.of("first", "second", "third");

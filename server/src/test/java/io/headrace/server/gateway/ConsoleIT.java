@@ -17,6 +17,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -257,6 +258,7 @@ final class ConsoleIT {
     }
 
     @Test
+    @Tag("long")
     void manyStreamsAreSearchedAtOnce() throws Exception {
         Administration admin = shop.client().administration();
         admin.createScope("many").ignoreElement().blockingAwait();

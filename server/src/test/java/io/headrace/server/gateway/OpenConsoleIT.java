@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,6 +75,7 @@ final class OpenConsoleIT {
 
     /** With {@code -Dheadrace.hours=22} it is a whole day. */
     @Test
+    @Tag("long")
     void itsMemoryStaysFlat() throws Exception {
         page.sees("All is well");
         page.reloadWith("day.js");

@@ -31,9 +31,11 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Breaks one thing at a time, on purpose, and expects the simulation to notice. */
+@Tag("long")
 class StreamsMutantsTest {
     private static final int SEEDS = 150;
 

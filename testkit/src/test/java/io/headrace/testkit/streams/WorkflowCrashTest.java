@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Every workflow with an owner that crashes after the first frame that it causes, after the second, and so on to the
  * last. What is there in the end must be what is there without a crash.
  */
+@Tag("long")
 class WorkflowCrashTest {
 
     /** Before the owner hears that its frame is stored; when it has heard; when those have heard whom it told. */

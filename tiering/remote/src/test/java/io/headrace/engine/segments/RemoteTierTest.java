@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,6 +35,7 @@ class RemoteTierTest {
 
     /** First without any failure: a cluster takes long to start. */
     @Test
+    @Tag("long")
     void hdfsLosesADataNodeAndItsNameNodeIsStartedAgain() throws Exception {
         Path conf = MiniHdfs.writeConfiguration(Files.createDirectory(directory.resolve("conf")), 2);
         try (MiniHdfs cluster = MiniHdfs.start(directory.resolve("dfs"), 2);
