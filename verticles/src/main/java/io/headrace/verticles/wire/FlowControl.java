@@ -27,7 +27,6 @@ final class FlowControl {
     private final ByteBudget unsent;
     private final PartialFrame partialFrame;
     private int requests;
-    private long bytesOfRequests;
     private int reads;
 
     /** Whether the next command was found to be one that waits while the node holds writers. */
@@ -71,13 +70,11 @@ final class FlowControl {
     /** Counts a request other than an append or a read. */
     void requestSubmitted(int bytes) {
         requests++;
-        bytesOfRequests += bytes;
         requestBytes.reserve(bytes);
     }
 
     void requestAnswered(int bytes) {
         requests--;
-        bytesOfRequests -= bytes;
         requestBytes.release(bytes);
     }
 
@@ -267,12 +264,12 @@ final class FlowControl {
         return true;
     }
 
-    /** Counts an append that is answered when the connection is gone. Thread-safe. */
-    void appendDiscarded(int bytes) {
+    /** Releases an append or request whose answer is discarded, because the connection is gone. Thread-safe. */
+    void discarded(int bytes) {
         node.requestBytes().release(bytes);
     }
 
-    /** Releases what the connection has in flight, except for replies and appends: those take memory until their owners do that. */
+    /** Releases what the connection itself holds. Appends, requests and replies count for as long as they take memory. */
     void close() {
         isClosed = true;
         if (permit != null) {
@@ -282,7 +279,5 @@ final class FlowControl {
             share.disconnected();
         }
         partialFrame.close();
-        requestBytes.release(bytesOfRequests);
-        bytesOfRequests = 0;
     }
 }

@@ -102,7 +102,9 @@ class PendingRequest extends Answer implements ReplyTo<SegmentReply> {
     }
 
     @Override
-    void discard() {}
+    void discard() {
+        connection.flow().discarded(cost);
+    }
 
     void sendRefusal(SegmentReply.Refusal refusal) {
         connection.send(refusal(refusal, requestId, segment, offset));

@@ -412,6 +412,7 @@ final class WireConnection {
     private void releaseAll() {
         received.clear();
         answers.close();
+        held.forEach(Answer::discard);
         held.clear();
         writers.close();
         flow.close();

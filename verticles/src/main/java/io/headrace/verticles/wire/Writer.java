@@ -175,7 +175,7 @@ final class Writer {
         @Override
         void discard() {
             buffers.release();
-            connection.flow().appendDiscarded(cost);
+            connection.flow().discarded(cost);
         }
     }
 }

@@ -354,6 +354,19 @@ final class WireTablesTest {
     }
 
     @Test
+    void anUpdateOfAPeerThatHasGoneCountsUntilItIsAnswered() {
+        store.logs.hold();
+        client.send(update(FIXED, entry("abc", ANY, "v".repeat(64 << 10))));
+        eventually("it has arrived", () -> store.node.requestBytes().inFlight() > 64 << 10);
+        client.close();
+        eventually("the connection is gone", () -> store.node.counters().open() == 0);
+        long counted = store.node.requestBytes().inFlight();
+        store.logs.letGo();
+        assertThat(counted).isGreaterThan(64 << 10);
+        eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
+    }
+
+    @Test
     void aLookAtManyKeysCountsForMore() {
         String[] keys = new String[15];
         Arrays.setAll(keys, i -> "k" + (10 + i));
@@ -363,6 +376,19 @@ final class WireTablesTest {
         store.logs.letGo();
         client.read(TableEntriesUpdated.class);
         assertThat(client.read(TableRead.class).entries()).hasSize(keys.length);
+    }
+
+    @Test
+    void answersThatAreHeldBackAreReleasedWithTheirConnection() {
+        restart(4 * MIB);
+        put(FIXED, entry("abc", ANY, "v".repeat(MIB - 100)));
+        for (int i = 0; i < 100; i++) {
+            client.send(read(FIXED, "abc"));
+        }
+        eventually("replies wait", () -> store.node.unsent().inFlight() > 2 * MIB);
+        client.close();
+        eventually("the connection is gone", () -> store.node.counters().open() == 0);
+        eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
     }
 
     @Test
