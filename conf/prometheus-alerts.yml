@@ -50,13 +50,6 @@ groups:
           severity: critical
         annotations:
           summary: 'The disk of the log is nearly full; with less, writers wait'
-      - alert: HeadraceStorageFails
-        expr: 'max by (instance) (headrace_storage_failing) > 0'
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: 'Long-term storage fails: data stays in the log, and writers wait when too much does'
       - alert: HeadraceWritersWait
         expr: 'headrace_storage_holds_writers > 0'
         for: 0m
@@ -92,3 +85,31 @@ groups:
           severity: warning
         annotations:
           summary: 'An event loop is late by more than a second: the node has too much to do, or its machine has'
+      - alert: HeadracePartitionUnavailable
+        expr: 'headrace_problems{kind="partition_unavailable"} > 0'
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'A partition cannot be opened: remove the cause; if its log is lost, see headrace cluster rebuild --help'
+      - alert: HeadraceCheckpointFailing
+        expr: 'headrace_problems{kind="checkpoint_failing"} > 0'
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A partition cannot store checkpoints, so its log grows: check long-term storage and the disk of the node'
+      - alert: HeadraceDiskFailing
+        expr: 'headrace_problems{kind="disk_failing"} > 0'
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The journal disk is full or does not respond: free space on the disk, or repair it'
+      - alert: HeadraceStorageFails
+        expr: 'headrace_problems{kind="storage_fails"} > 0'
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Long-term storage is failing, so new data stays in the log: restore access to the storage; writers are paused when the backlog reaches tier2-lag-mib'

@@ -5,8 +5,12 @@ import static io.headrace.server.metrics.PromQl.quantile;
 import static io.headrace.server.metrics.PromQl.rate;
 import static io.headrace.server.metrics.PromQl.value;
 
+import io.headrace.server.health.Problem;
 import io.headrace.verticles.cluster.Clocks;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /** Alerting rules for Prometheus. */
 public final class Alerts {
@@ -63,12 +67,6 @@ public final class Alerts {
                     true,
                     "The disk of the log is nearly full; with less, writers wait"),
             new Rule(
-                    "HeadraceStorageFails",
-                    "max by (instance) (" + value(Metric.STORAGE_FAILING) + ") > 0",
-                    "5m",
-                    false,
-                    "Long-term storage fails: data stays in the log, and writers wait when too much does"),
-            new Rule(
                     "HeadraceWritersWait",
                     value(Metric.STORAGE_HOLDS_WRITERS) + " > 0",
                     "0m",
@@ -104,7 +102,9 @@ public final class Alerts {
     /** As Prometheus reads it, in YAML. */
     public static String yaml() {
         StringBuilder out = new StringBuilder("groups:\n  - name: headrace\n    rules:\n");
-        for (Rule rule : ALL) {
+        List<Rule> rules = new ArrayList<>(ALL);
+        Arrays.stream(Problem.Kind.values()).map(Alerts::ruleFor).forEach(rules::add);
+        for (Rule rule : rules) {
             out.append("      - alert: ").append(rule.name()).append('\n');
             out.append("        expr: ").append(quoted(rule.condition())).append('\n');
             out.append("        for: ").append(rule.after()).append('\n');
@@ -116,6 +116,18 @@ public final class Alerts {
                     .append('\n');
         }
         return out.toString();
+    }
+
+    private static Rule ruleFor(Problem.Kind kind) {
+        String name = Arrays.stream(kind.label().split("_"))
+                .map(word -> Character.toUpperCase(word.charAt(0)) + word.substring(1))
+                .collect(Collectors.joining("", "Headrace", ""));
+        return new Rule(
+                name,
+                value(Metric.PROBLEMS) + "{kind=\"" + kind.label() + "\"} > 0",
+                kind.alertDelayMinutes() + "m",
+                kind.isCritical(),
+                kind.summary() + ": " + kind.remedy());
     }
 
     /** Quotes a text for YAML: within single quotes only the quote itself needs escaping. */

@@ -7,6 +7,7 @@ import java.util.Locale;
 /** Everything that is measured. Names are those of Prometheus: in base units, and those of counters end in _total. */
 public enum Metric {
     NODE_READY(Type.GAUGE, "1 if the node is ready as /health/ready says, else 0"),
+    PROBLEMS(Type.GAUGE, "Current problems of this node, as listed by /health", "kind"),
     LOOP_LAG_SECONDS(Type.GAUGE, "Longest delay of an event loop in the last seconds", "loop"),
 
     PARTITION_SERVING(Type.GAUGE, "1 if the partition serves here, 0 while it recovers", "partition"),

@@ -2,27 +2,38 @@
 package io.headrace.server.node;
 
 import io.headrace.server.Version;
+import io.headrace.server.health.Problem;
 import io.headrace.server.storage.LocalJournal;
 import io.headrace.server.storage.LongTermStorage;
+import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.host.HostedPartition;
 import io.headrace.verticles.host.PartitionHost;
 import io.headrace.verticles.wire.WireCounters;
 import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 
 /** Collects what {@code /health} reports. May be asked from any thread. */
 public final class Health {
     /** A busy disk may take seconds for a sync. One that takes longer keeps all writers waiting, perhaps for ever. */
     public static final long SILENT_SECONDS = 10;
 
+    private static final int MAX_REPORTED_PER_KIND = 32;
+
     private final PartitionHost host;
     private final WireCounters store;
     private final Optional<LocalJournal> journal;
     private final LongTermStorage tier2;
     private final Optional<ClusterWatch> cluster;
+    private final List<Supplier<List<Problem>>> sources = new CopyOnWriteArrayList<>();
     private volatile boolean isOpen;
 
     /**
@@ -57,6 +68,60 @@ public final class Health {
         isOpen = false;
     }
 
+    /** Adds a source of problems. It is called on any thread and must not block. */
+    void addSource(Supplier<List<Problem>> source) {
+        sources.add(source);
+    }
+
+    /** The current problems of this node. */
+    List<Problem> problems() {
+        List<Problem> problems = new ArrayList<>();
+        host.partitions().forEach(partition -> addPartitionProblems(partition, problems));
+        journal.ifPresent(local -> addDiskProblems(local, problems));
+        new TreeMap<>(tier2.statuses()).forEach((partition, status) -> {
+            if (!status.problem().isEmpty()) {
+                problems.add(new Problem(Problem.Kind.STORAGE_FAILS, partition, status.problem()));
+            }
+        });
+        sources.forEach(source -> problems.addAll(source.get()));
+        return problems;
+    }
+
+    /** The first problems of each kind: a report must fit into a ZooKeeper node. */
+    List<ReportedProblem> reportedProblems() {
+        Map<Problem.Kind, Integer> counts = new EnumMap<>(Problem.Kind.class);
+        return problems().stream()
+                .filter(problem -> counts.merge(problem.kind(), 1, Integer::sum) <= MAX_REPORTED_PER_KIND)
+                .map(Problem::toReported)
+                .toList();
+    }
+
+    private static void addPartitionProblems(HostedPartition<?, ?> partition, List<Problem> problems) {
+        partition
+                .failure()
+                .ifPresent(cause -> problems.add(new Problem(
+                        Problem.Kind.PARTITION_UNAVAILABLE,
+                        partition.name(),
+                        Objects.requireNonNullElse(cause.getMessage(), cause.toString()))));
+        String checkpointProblem = partition.sample().checkpointProblem();
+        if (!checkpointProblem.isEmpty()) {
+            problems.add(new Problem(Problem.Kind.CHECKPOINT_FAILING, partition.name(), checkpointProblem));
+        }
+    }
+
+    private static void addDiskProblems(LocalJournal journal, List<Problem> problems) {
+        if (journal.disk().isShort()) {
+            problems.add(
+                    new Problem(Problem.Kind.DISK_FAILING, "journal", "the disk is nearly full; writers are paused"));
+        }
+        if (journal.logs().unansweredMillis() >= SILENT_SECONDS * 1_000) {
+            problems.add(new Problem(
+                    Problem.Kind.DISK_FAILING,
+                    "journal",
+                    "a sync has been pending for more than " + SILENT_SECONDS + " s"));
+        }
+    }
+
     /**
      * Healthy means that clients are let in, that every partition that is here serves, that writers need not wait for disk
      * space, that the disk does what it is asked for, and that a node of a cluster is in it: one that is not has no partitions. Long-term storage may be away for a
@@ -84,6 +149,7 @@ public final class Health {
         JsonObject details = new JsonObject()
                 .put("status", healthy ? "ready" : "not ready")
                 .put("version", Version.current())
+                .put("problems", ReportedProblem.toJson(reportedProblems()))
                 .put("partitions", new JsonObject(states))
                 .put("longTermStorage", tier2.report())
                 .put(

@@ -4,6 +4,7 @@ package io.headrace.server.node;
 import io.headrace.engine.log.LogNumbers;
 import io.headrace.engine.segments.tier.TierStatus;
 import io.headrace.persistence.disk.DiskSpace;
+import io.headrace.server.health.Problem;
 import io.headrace.server.metrics.Metric;
 import io.headrace.server.metrics.Metrics;
 import io.headrace.server.metrics.Samples;
@@ -132,5 +133,16 @@ final class NodeMetrics {
 
     void health(Health health) {
         metrics.add(to -> to.add(Metric.NODE_READY, health.report().healthy()));
+        metrics.add(to -> {
+            List<Problem> problems = health.problems();
+            for (Problem.Kind kind : Problem.Kind.values()) {
+                to.add(
+                        Metric.PROBLEMS,
+                        problems.stream()
+                                .filter(problem -> problem.kind() == kind)
+                                .count(),
+                        kind.label());
+            }
+        });
     }
 }

@@ -6,6 +6,7 @@ import io.headrace.engine.log.LogException;
 import io.headrace.engine.partition.Partition;
 import io.headrace.engine.partition.PartitionListener;
 import io.headrace.engine.partition.ReplyTo;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
@@ -61,6 +62,7 @@ public final class HostedPartition<C, R> {
 
     private volatile State state = State.OPENING;
     private volatile Sample sample = Sample.NONE;
+    private volatile @Nullable Throwable failure;
     private volatile boolean diskFailed;
     private long openedNanos;
     private long recoveryNanos;
@@ -103,6 +105,11 @@ public final class HostedPartition<C, R> {
      */
     public boolean isDiskInTheWay() {
         return diskFailed && state == State.OPENING;
+    }
+
+    /** The error that keeps the partition from serving; empty if it serves or has not failed. Thread-safe. */
+    public Optional<Throwable> failure() {
+        return state == State.OPENING ? Optional.ofNullable(failure) : Optional.empty();
     }
 
     /** Whether commands are executed here, at once or after recovery. May be asked from any thread. */
@@ -154,6 +161,7 @@ public final class HostedPartition<C, R> {
             fresh.start();
         } catch (RuntimeException e) {
             LOG.error("{} could not be started", name, e);
+            failure = e;
             partition = null;
             retryLater();
         }
@@ -273,6 +281,7 @@ public final class HostedPartition<C, R> {
                 waiting.drain((command, replyTo) -> replyTo.notExecuted(name + " has another owner"));
                 fenced.accept(name, cause);
             } else {
+                failure = cause;
                 diskFailed = state == State.OPENING
                         && cause instanceof LogException failure
                         && failure.kind() == LogException.Kind.LOCAL;

@@ -1,0 +1,46 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.cluster;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+
+/**
+ * A fault as a node reports it to other processes. It is self-describing, so that an older version can show new kinds.
+ *
+ * @param kind the class of the fault, in lower case with underscores
+ * @param subject the affected partition, bookie, stream or node
+ * @param message describes the fault
+ * @param remedy the action that the operator should take
+ */
+public record ReportedProblem(String kind, String subject, String message, String remedy) {
+
+    /** Encodes problems as an array of objects. */
+    public static JsonArray toJson(List<ReportedProblem> problems) {
+        JsonArray array = new JsonArray();
+        for (ReportedProblem problem : problems) {
+            array.add(new JsonObject()
+                    .put("kind", problem.kind)
+                    .put("subject", problem.subject)
+                    .put("message", problem.message)
+                    .put("remedy", problem.remedy));
+        }
+        return array;
+    }
+
+    /**
+     * Decodes the result of {@link #toJson}.
+     *
+     * @throws ClassCastException if an element is not an object
+     */
+    public static List<ReportedProblem> fromJson(JsonArray array) {
+        return array.stream()
+                .map(JsonObject.class::cast)
+                .map(json -> new ReportedProblem(
+                        json.getString("kind", ""),
+                        json.getString("subject", ""),
+                        json.getString("message", ""),
+                        json.getString("remedy", "")))
+                .toList();
+    }
+}
