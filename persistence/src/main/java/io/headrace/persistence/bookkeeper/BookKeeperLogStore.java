@@ -195,6 +195,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         conf.setAddEntryTimeout((int) Math.max(1, TimeUnit.MILLISECONDS.toSeconds(options.appendMillis()) / 3));
         conf.setReadEntryTimeout(10);
         conf.setClientConnectTimeoutMillis(CONNECT_MILLIS);
+        conf.setClientAuthProviderFactoryClass(BookieIdentityCheck.class.getName());
         if (!options.bookieRacks().isEmpty()) {
             BookieRacks.configure(conf, options.bookieRacks());
         }

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
+import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
+import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.disk.WholeFile;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import java.io.IOException;
@@ -14,14 +16,18 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.apache.bookkeeper.bookie.BookieException;
+import org.apache.bookkeeper.bookie.ExitCode;
 import org.apache.bookkeeper.common.component.LifecycleComponentStack;
 import org.apache.bookkeeper.conf.ServerConfiguration;
+import org.apache.bookkeeper.proto.BookieServer;
 import org.apache.bookkeeper.server.EmbeddedServer;
 import org.apache.bookkeeper.server.conf.BookieConfiguration;
 import org.apache.bookkeeper.stats.NullStatsProvider;
@@ -35,18 +41,16 @@ public final class BookieMember implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BookieMember.class);
     private static final int CONNECT_MILLIS = 30_000;
     private static final String NAME_FILE = "bookie-name";
+    private static final String IF_DAMAGED =
+            "If its files are damaged and other bookies have replicas, start it with an empty directory";
 
-    private final FileChannel lock;
-    private final LifecycleComponentStack server;
+    /** Stops the parts that have been started, in reverse order. */
+    private final Deque<Runnable> stops = new ArrayDeque<>();
 
-    /** What watches a bookie may take its regular end for a failure. */
-    private final AtomicBoolean isClosing;
+    /** BookKeeper may report a regular shutdown as a failure. */
+    private volatile boolean isClosing;
 
-    private BookieMember(FileChannel lock, LifecycleComponentStack server, AtomicBoolean isClosing) {
-        this.lock = lock;
-        this.server = server;
-        this.isClosing = isClosing;
-    }
+    private BookieMember() {}
 
     /**
      * Starts a bookie; returns when it serves. Its name is kept in its directory, so that it may come back at another
@@ -59,24 +63,25 @@ public final class BookieMember implements AutoCloseable {
     public static BookieMember start(BookieOptions options, Consumer<String> onFailure) throws InterruptedException {
         check(options);
         FileChannel lock = lock(options.directory());
+        BookieMember member = new BookieMember();
+        member.stops.push(() -> release(lock));
         try {
             FreePort.check("the bookie", options.host(), options.port());
             checkRoom(options.directory());
-            AtomicBoolean isClosing = new AtomicBoolean();
-            Consumer<String> listener = failure -> {
-                if (!isClosing.get()) {
+            member.startServer(options, failure -> {
+                if (!member.isClosing) {
                     onFailure.accept(failure);
                 }
-            };
-            return new BookieMember(lock, startServer(options, listener), isClosing);
+            });
+            return member;
         } catch (EnsembleException | InterruptedException e) {
-            release(lock);
+            member.close();
             throw e;
         } catch (Exception e) {
-            release(lock);
+            member.close();
             throw new EnsembleException(
                     "the bookie cannot start in " + options.directory() + " (" + e.getMessage()
-                            + "); the data has been left untouched",
+                            + "); the data has been left untouched. " + IF_DAMAGED,
                     e);
         }
     }
@@ -145,8 +150,7 @@ public final class BookieMember implements AutoCloseable {
         }
     }
 
-    private static LifecycleComponentStack startServer(BookieOptions options, Consumer<String> onFailure)
-            throws Exception {
+    private void startServer(BookieOptions options, Consumer<String> onFailure) throws Exception {
         ServerConfiguration conf = BookieSettings.of(options);
         conf.setBookieId("bookie-" + name(options.directory()));
         BookieCookies cookies = new BookieCookies(conf, options.directory());
@@ -156,24 +160,32 @@ public final class BookieMember implements AutoCloseable {
         } finally {
             zooKeeper.close();
         }
+        BookKeeperMetadata metadata =
+                BookKeeperMetadata.connect(LogOptions.of(options.zooKeeper()).withCertificate(options.certificate()));
+        stops.push(metadata::close);
+        MetadataRollbackCheck rollback = new MetadataRollbackCheck(metadata, conf.getBookieId(), options.directory());
+        rollback.verify(List.of());
         // BookKeeper would unpack it among temporary files, where each process that is killed leaves another copy.
         RocksCheckpointStore.loadLibrary(options.directory());
         EmbeddedServer server = build(conf, options);
         LifecycleComponentStack components = server.getLifecycleComponentStack();
         components.setExceptionHandler((thread, cause) ->
                 onFailure.accept("the bookie has stopped after an error, see the log above: " + cause));
-        try {
-            cookies.sync();
-            components.start();
-            if (!server.getBookieService().getServer().isRunning()) {
-                throw new EnsembleException("the bookie could not read back its data in " + options.directory()
-                        + " (see the log above); the data has been left untouched");
-            }
-            return components;
-        } catch (IOException | RuntimeException e) {
+        stops.push(components::close);
+        cookies.sync();
+        BookieServer bookie = server.getBookieService().getServer();
+        BookieIntegrity integrity = new BookieIntegrity(bookie, metadata, rollback, onFailure);
+        stops.push(() -> integrity.stop(() -> {
+            boolean wasRunning = bookie.isRunning();
             components.close();
-            throw e;
+            return wasRunning && bookie.getExitCode() == ExitCode.OK;
+        }));
+        components.start();
+        if (!bookie.isRunning()) {
+            throw new EnsembleException("the bookie could not read back its data in " + options.directory()
+                    + " (see the log above); the data has been left untouched. " + IF_DAMAGED);
         }
+        integrity.start();
     }
 
     private static ZooKeeper connect(String servers) throws IOException, InterruptedException {
@@ -200,7 +212,7 @@ public final class BookieMember implements AutoCloseable {
         } catch (BookieException.InvalidCookieException e) {
             throw new EnsembleException(
                     "part of the bookie's data in " + options.directory()
-                            + " is missing: restore the whole directory from one copy",
+                            + " is missing: restore the whole directory from one copy. " + IF_DAMAGED,
                     e);
         }
     }
@@ -218,9 +230,10 @@ public final class BookieMember implements AutoCloseable {
 
     @Override
     public void close() {
-        isClosing.set(true);
-        server.close();
-        release(lock);
+        isClosing = true;
+        while (!stops.isEmpty()) {
+            stops.pop().run();
+        }
     }
 
     private static void release(FileChannel lock) {

@@ -120,7 +120,7 @@ final class BookieSettings {
      * ledger could not be recovered.
      */
     private static void storage(ServerConfiguration conf, long entryLogBytes) {
-        conf.setLedgerStorageClass(DbLedgerStorage.class.getName());
+        conf.setLedgerStorageClass(GuardedLedgerStorage.class.getName());
         conf.setEntryLogSizeLimit(entryLogBytes);
         long cacheMib = Math.max(MIN_CACHE_MIB, entryLogBytes / CACHES_PER_ENTRY_LOG / MIB);
         conf.setMaxJournalSizeMB(cacheMib);

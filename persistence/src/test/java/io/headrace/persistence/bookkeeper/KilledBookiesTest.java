@@ -71,13 +71,17 @@ final class KilledBookiesTest {
         for (int kill = 0; kill < KILLS; kill++) {
             startBookies();
             try (BookKeeperLogStore store = connect()) {
-                logs.forEach(log -> log.verify(store));
+                for (Written log : logs) {
+                    log.verify(store);
+                }
                 writeAndKill(random.nextInt(MOST_FRAMES));
             }
         }
         startBookies();
         try (BookKeeperLogStore store = connect()) {
-            logs.forEach(log -> log.verify(store));
+            for (Written log : logs) {
+                log.verify(store);
+            }
         }
     }
 
@@ -131,8 +135,8 @@ final class KilledBookiesTest {
         }
 
         /** Opens the log, and reads all that it has. */
-        void verify(BookKeeperLogStore store) {
-            PartitionLog opened = frames.open(store);
+        void verify(BookKeeperLogStore store) throws InterruptedException {
+            PartitionLog opened = BookieCluster.openWithRetry(frames, store);
             long end = opened.nextFrame();
             assertThat(end).as(frames.partition()).isGreaterThan(acknowledged);
             frames.read(opened, oldest, end - 1);

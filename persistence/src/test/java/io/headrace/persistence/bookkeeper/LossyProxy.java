@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,6 +38,7 @@ public final class LossyProxy implements AutoCloseable {
     private final AtomicReference<Loss> next = new AtomicReference<>(Loss.NOTHING);
     private final AtomicInteger losses = new AtomicInteger();
     private volatile boolean shut;
+    private volatile String path = "";
 
     private LossyProxy(String host, int port) throws IOException {
         this.host = host;
@@ -58,6 +60,12 @@ public final class LossyProxy implements AutoCloseable {
 
     /** What is to be lost of the next write that comes. */
     public void lose(Loss loss) {
+        lose(loss, "");
+    }
+
+    /** Loses part of the next write to a ZooKeeper node whose path contains {@code pathPart}. */
+    public void lose(Loss loss, String pathPart) {
+        path = pathPart;
         next.set(loss);
     }
 
@@ -116,7 +124,8 @@ public final class LossyProxy implements AutoCloseable {
                 byte[] packet = read(in);
                 int type = connected ? number(packet, 4) : 0;
                 connected = true;
-                if (type == CREATE || type == DELETE || type == SET_DATA) {
+                if ((type == CREATE || type == DELETE || type == SET_DATA)
+                        && new String(packet, StandardCharsets.ISO_8859_1).contains(path)) {
                     Loss loss = next.getAndSet(Loss.NOTHING);
                     if (loss == Loss.REQUEST) {
                         losses.incrementAndGet();

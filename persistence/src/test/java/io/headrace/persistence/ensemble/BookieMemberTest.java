@@ -129,9 +129,9 @@ final class BookieMemberTest {
     @Test
     void aRegistrationThatIsLostIsRepeated() throws Exception {
         Path data = directory.resolve("registering");
-        start(data, 0).close(); // from now on the registration is all that a start writes
+        start(data, 0).close();
         try (LossyProxy zooKeeper = LossyProxy.to(ensemble.connectString())) {
-            zooKeeper.lose(LossyProxy.Loss.REQUEST);
+            zooKeeper.lose(LossyProxy.Loss.REQUEST, "/ledgers/available/bookie-");
             assertTimeout(Duration.ofSeconds(30), () -> TestEnsemble.startBookie(data, zooKeeper.address()))
                     .close();
             assertThat(zooKeeper.losses()).isOne();

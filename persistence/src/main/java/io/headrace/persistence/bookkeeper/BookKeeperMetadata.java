@@ -1,0 +1,157 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.persistence.bookkeeper;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.apache.bookkeeper.client.BKException;
+import org.apache.bookkeeper.client.BookKeeper;
+import org.apache.bookkeeper.client.api.LedgerMetadata;
+import org.apache.bookkeeper.meta.zk.ZKMetadataClientDriver;
+import org.apache.bookkeeper.util.ZkUtils;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.data.Stat;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Blocking access to the metadata of ledgers and bookies. Calls wait while ZooKeeper is unavailable. Thread-safe. */
+public final class BookKeeperMetadata implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(BookKeeperMetadata.class);
+    private static final String WRITABLE = "/ledgers/available";
+    private static final String READ_ONLY = WRITABLE + "/readonly";
+    private static final String COOKIES = "/ledgers/cookies";
+
+    private final BookKeeper client;
+    private final ZooKeeper zooKeeper;
+
+    BookKeeperMetadata(BookKeeper client) {
+        this.client = client;
+        this.zooKeeper = ((ZKMetadataClientDriver) client.getMetadataClientDriver()).getZk();
+    }
+
+    /** Connects a client of its own, which {@link #close} closes. */
+    public static BookKeeperMetadata connect(LogOptions options)
+            throws IOException, InterruptedException, BKException, KeeperException {
+        return new BookKeeperMetadata(
+                PromptBookKeeper.connect(BookKeeperLogStore.configuration(options), options.zooKeeper()));
+    }
+
+    public BookKeeper client() {
+        return client;
+    }
+
+    public ZooKeeper zooKeeper() {
+        return zooKeeper;
+    }
+
+    /** Makes later reads see all writes that ZooKeeper has completed so far. */
+    public void sync() throws KeeperException, InterruptedException {
+        BlockingQueue<Integer> result = new LinkedBlockingQueue<>();
+        zooKeeper.sync("/", (rc, path, context) -> result.add(rc), null);
+        KeeperException.Code code = KeeperException.Code.get(result.take());
+        if (code != KeeperException.Code.OK) {
+            throw KeeperException.create(code);
+        }
+    }
+
+    /** Returns the id that the next ledger gets, without allocating it; at most 2^31 - 1. */
+    public long nextLedgerId() throws KeeperException, InterruptedException {
+        // An id is the number of a sequential child. The child version counts both creations and deletions.
+        Stat stat = zooKeeper.exists("/ledgers/idgen", false);
+        return stat == null ? 0 : Integer.toUnsignedLong(stat.getCversion() + stat.getNumChildren()) / 2;
+    }
+
+    /** Returns the metadata of a ledger; empty if it does not exist. */
+    public Optional<LedgerMetadata> ledger(long id) throws IOException, InterruptedException {
+        try {
+            return Optional.of(
+                    client.getLedgerManager().readLedgerMetadata(id).get().getValue());
+        } catch (ExecutionException e) {
+            if (BKException.getExceptionCode(e) == BKException.Code.NoSuchLedgerExistsOnMetadataServerException) {
+                return Optional.empty();
+            }
+            throw new IOException("cannot read the metadata of ledger " + id, e);
+        }
+    }
+
+    /** Returns the metadata of all ledgers. */
+    public List<LedgerMetadata> ledgers() throws IOException, InterruptedException {
+        List<LedgerMetadata> all = new ArrayList<>();
+        var ranges = client.getLedgerManager().getLedgerRanges(0);
+        while (ranges.hasNext()) {
+            for (long id : ranges.next().getLedgers()) {
+                ledger(id).ifPresent(all::add);
+            }
+        }
+        return all;
+    }
+
+    /** Returns the ids of the registered bookies, writable or not. */
+    public Set<String> runningBookies() throws KeeperException, InterruptedException {
+        Set<String> running = children(WRITABLE);
+        running.remove("readonly");
+        running.addAll(readOnlyBookies());
+        return running;
+    }
+
+    Set<String> readOnlyBookies() throws KeeperException, InterruptedException {
+        return children(READ_ONLY);
+    }
+
+    /** Returns the ids of the bookies that have ever started and have not been {@linkplain #declareLost declared lost}. */
+    public Set<String> expectedBookies() throws KeeperException, InterruptedException {
+        return children(COOKIES);
+    }
+
+    /** Stops other bookies and clients from waiting for a bookie. It rejoins if it is started with its disk after all. */
+    public void declareLost(String bookie) throws KeeperException, InterruptedException {
+        for (String parent : List.of(WRITABLE, READ_ONLY, COOKIES)) {
+            try {
+                zooKeeper.delete(parent + "/" + bookie, -1);
+            } catch (KeeperException.NoNodeException e) {
+                LOG.debug("{} is not listed under {}", bookie, parent);
+            }
+        }
+    }
+
+    /** Sets the data of a ZooKeeper node, creating it and its parents if necessary; returns its new version. */
+    public int put(String path, byte[] data) throws KeeperException, InterruptedException {
+        if (zooKeeper.exists(path, false) == null) {
+            try {
+                ZkUtils.createFullPathOptimistic(
+                        zooKeeper, path, data, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+            } catch (KeeperException.NodeExistsException e) {
+                LOG.debug("{} was created concurrently", path);
+            }
+        }
+        return zooKeeper.setData(path, data, -1).getVersion();
+    }
+
+    Set<String> children(String path) throws KeeperException, InterruptedException {
+        try {
+            return new TreeSet<>(zooKeeper.getChildren(path, false));
+        } catch (KeeperException.NoNodeException e) {
+            return new TreeSet<>();
+        }
+    }
+
+    @Override
+    public void close() {
+        try {
+            client.close();
+        } catch (BKException e) {
+            LOG.warn("The BookKeeper client did not close cleanly", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
