@@ -49,7 +49,7 @@ final class FinalReplies {
 
     private static final Map<Class<? extends StreamCommand>, Set<StreamReply>> OF_STREAMS = Map.of(
             InternalCommand.EnsureStream.class, Set.of(CreateStreamStatus.SUCCESS, CreateStreamStatus.STREAM_EXISTS),
-            InternalCommand.AddSubscriber.class, Set.of(UpdateSubscriberStatus.values()),
+            InternalCommand.AddSubscriber.class, Set.of(UpdateSubscriberStatus.SUCCESS),
             InternalCommand.RemoveSubscriber.class, Set.of(UpdateSubscriberStatus.values()),
             StreamCommand.SealStream.class,
                     Set.of(

@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reader groups as the controller knows them: a configuration, a state stream in the group's scope, and, if the group
- * has a say in retention, subscriptions to its streams, which may belong to other scopes and partitions. A stream that
- * does not exist is left out.
+ * has a say in retention, subscriptions to its streams, which may belong to other scopes and partitions. The streams
+ * need not exist.
  */
 final class GroupLifecycle implements Workflow {
     private static final long STATE_ROLLOVER_BYTES = 4 << 20;
@@ -104,7 +104,7 @@ final class GroupLifecycle implements Workflow {
                     replyTo,
                     Code.INVALID_ARGUMENT,
                     "the reader group " + name + " has no id, or is not within the limits");
-        } else if (group != null && group.state() != GroupState.ACTIVE) {
+        } else if (group != null && (group.state() != GroupState.ACTIVE || SubscriptionRenewal.isRunning(group, c))) {
             c.enqueue(subject, command, replyTo);
         } else if (group != null && !group.configuration().id().equals(wanted.id())) {
             c.fail(
@@ -165,7 +165,7 @@ final class GroupLifecycle implements Workflow {
             c.reply(replyTo, refused(UpdateReaderGroupStatus.RG_NOT_FOUND));
             return;
         }
-        if (group.state() == GroupState.CREATING) {
+        if (group.state() == GroupState.CREATING || SubscriptionRenewal.isRunning(group, c)) {
             c.enqueue(subject, command, replyTo);
             return;
         }
@@ -206,6 +206,10 @@ final class GroupLifecycle implements Workflow {
             c.reply(replyTo, DeleteReaderGroupStatus.RG_NOT_FOUND);
             return;
         }
+        if (SubscriptionRenewal.isRunning(group, c)) {
+            c.enqueue(subject, command, replyTo);
+            return;
+        }
         switch (group.state()) {
             case CREATING, UPDATING -> c.enqueue(subject, command, replyTo);
             case DELETING -> c.park(subject, Event.DELETED, replyTo);
@@ -225,7 +229,7 @@ final class GroupLifecycle implements Workflow {
         return new GroupRow(group.scope(), group.group(), state, configuration);
     }
 
-    private static @Nullable GroupRow find(String scope, String group, Context c) {
+    static @Nullable GroupRow find(String scope, String group, Context c) {
         ScopeData data = c.state().scope(scope);
         return data == null ? null : data.groups.get(group);
     }
@@ -273,7 +277,7 @@ final class GroupLifecycle implements Workflow {
         return streams;
     }
 
-    private static void subscribe(GroupRow group, ReaderGroupConfiguration configuration, List<Call> calls) {
+    static void subscribe(GroupRow group, ReaderGroupConfiguration configuration, List<Call> calls) {
         for (StreamName stream : streams(configuration)) {
             calls.add(Calls.to(new AddSubscriber(
                     stream,

@@ -4,7 +4,6 @@ package io.headrace.engine.streams;
 import io.headrace.engine.streams.RetentionChoice.Needed;
 import io.headrace.engine.streams.RetentionChoice.Tail;
 import io.headrace.engine.streams.Row.SampleRow;
-import io.headrace.engine.streams.Row.SubscriberRow;
 import io.headrace.engine.streams.Work.Subject;
 import io.headrace.engine.streams.api.RetentionPolicy;
 import io.headrace.engine.streams.api.SegmentRange;
@@ -178,9 +177,7 @@ final class Retention implements Workflow {
     }
 
     private static void truncate(StreamData stream, RetentionPolicy policy, Tail tail, Context c) {
-        StreamCut needed = LowerBound.of(
-                stream.graph,
-                stream.subscribers.values().stream().map(SubscriberRow::cut).toList());
+        StreamCut needed = LowerBound.of(stream.graph, Subscriptions.positions(stream, c.state()));
         StreamCut cut = RetentionChoice.cut(
                 stream.graph,
                 policy,

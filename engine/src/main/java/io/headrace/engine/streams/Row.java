@@ -176,11 +176,16 @@ sealed interface Row {
      * A reader group whose position retention takes into account when it truncates a stream.
      *
      * @param subscriber {@code scope/group}
-     * @param cut where the group begins to read, until it has reported a position
+     * @param cut where the group begins to read, until it has reported a position; unbounded if the subscription is
+     *     older than the stream
      */
     @TypeId(13)
     record SubscriberRow(StreamName name, String subscriber, UUID groupId, long generation, StreamCut cut)
-            implements Row {}
+            implements Row {
+        SubscriberRow at(StreamCut position) {
+            return new SubscriberRow(name, subscriber, groupId, generation, position);
+        }
+    }
 
     /**
      * Where a stream ended at some time, so that retention can truncate it there later.

@@ -29,8 +29,11 @@ import io.headrace.engine.streams.Row.WorkRow;
 import io.headrace.engine.streams.Row.WriterRow;
 import io.headrace.engine.streams.Work.Subject;
 import io.headrace.engine.streams.api.StreamName;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -51,6 +54,10 @@ final class State {
     final RetiredNumbers retiredTables = new RetiredNumbers();
 
     private final TypeTable<Row, Place> places = new TypeTable<>(Row.class);
+
+    /** Keyed by stream name, whether or not the stream and its scope exist, then by subscriber. */
+    private final Map<StreamName, SortedMap<String, SubscriberRow>> subscribers = new TreeMap<>();
+
     private final CallOrder calls = new CallOrder();
     private long nextTransaction = 1;
     private long owner;
@@ -64,6 +71,11 @@ final class State {
     StreamData stream(StreamName name) {
         ScopeData scope = scopes.get(name.scope());
         return scope == null ? null : scope.streams.get(name.stream());
+    }
+
+    /** The subscriptions to a stream name, by subscriber. The stream need not exist. */
+    SortedMap<String, SubscriberRow> subscribers(StreamName name) {
+        return subscribers.getOrDefault(name, Collections.emptySortedMap());
     }
 
     /** First segment number of a stream that is created now. */
@@ -145,7 +157,7 @@ final class State {
         add(CounterRow.class, r -> nextTransaction = r.next());
         addMap(GroupRow.class, r -> scopeOf(r.scope()).groups, GroupRow::group);
         addMap(TableRow.class, r -> scopeOf(r.scope()).tables, TableRow::table);
-        addMap(SubscriberRow.class, r -> streamOf(r.name()).subscribers, SubscriberRow::subscriber);
+        add(SubscriberRow.class, this::putSubscriber, this::removeSubscriber);
         addMap(SampleRow.class, r -> streamOf(r.name()).samples, SampleRow::atMillis);
         addMap(ColdRow.class, r -> streamOf(r.name()).cold, ColdRow::segmentId);
         addMap(WriterRow.class, r -> streamOf(r.name()).writers, WriterRow::writer);
@@ -244,6 +256,20 @@ final class State {
             forEachRow(stream, size::subtract);
         }
         retained.set(row.name(), false);
+        // Their positions end with the stream. StreamEnd logs the subscriptions again, without positions.
+        List.copyOf(subscribers(row.name()).values()).forEach(this::removeSubscriber);
+    }
+
+    private void putSubscriber(SubscriberRow row) {
+        size.subtract(
+                subscribers.computeIfAbsent(row.name(), name -> new TreeMap<>()).put(row.subscriber(), row));
+    }
+
+    private void removeSubscriber(SubscriberRow row) {
+        subscribers.computeIfPresent(row.name(), (name, rows) -> {
+            size.subtract(rows.remove(row.subscriber()));
+            return rows.isEmpty() ? null : rows;
+        });
     }
 
     private void configure(ConfigurationRow row) {
@@ -289,6 +315,7 @@ final class State {
         retiredTables.forEach((name, next) -> consumer.accept(new RetiredTableRow(name.scope(), name.stream(), next)));
         completed.forEachRow(consumer);
         scopes.values().forEach(scope -> forEachRow(scope, consumer));
+        subscribers.values().forEach(rows -> rows.values().forEach(consumer));
     }
 
     private static void forEachRow(ScopeData scope, Consumer<Row> consumer) {
@@ -317,7 +344,7 @@ final class State {
         acceptWork(new Subject.OfStream(name), stream.work, consumer);
         stream.transactions.values().forEach(consumer);
         stream.numbers.values().forEach(consumer);
-        stream.subscribers.values().forEach(consumer);
+
         stream.samples.values().forEach(consumer);
         stream.cold.values().forEach(consumer);
         stream.writers.values().forEach(consumer);

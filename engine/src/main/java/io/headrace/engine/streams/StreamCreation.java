@@ -105,7 +105,7 @@ final class StreamCreation implements Workflow {
         StreamData stream = c.state().stream(((Subject.OfStream) subject).stream());
         if (stream != null) {
             c.put(stream.row.with(StreamState.ACTIVE));
-            Subscriptions.takeOver(stream, c);
+
             c.end(subject);
             c.answer(subject, Event.CREATED, CreateStreamStatus.SUCCESS);
         }

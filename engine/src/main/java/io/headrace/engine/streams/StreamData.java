@@ -8,7 +8,6 @@ import io.headrace.engine.streams.Row.SampleRow;
 import io.headrace.engine.streams.Row.SealedSizesRow;
 import io.headrace.engine.streams.Row.StreamRow;
 import io.headrace.engine.streams.Row.StreamState;
-import io.headrace.engine.streams.Row.SubscriberRow;
 import io.headrace.engine.streams.Row.TransactionRow;
 import io.headrace.engine.streams.Row.TruncationRow;
 import io.headrace.engine.streams.Row.VerdictRow;
@@ -64,7 +63,6 @@ final class StreamData {
 
     private int preparedCount;
 
-    final SortedMap<String, SubscriberRow> subscribers = new TreeMap<>();
     final NavigableMap<Long, SampleRow> samples = new TreeMap<>();
     final Map<Long, ColdRow> cold = new TreeMap<>();
     final SortedMap<String, WriterRow> writers = new TreeMap<>();

@@ -10,6 +10,7 @@ import io.headrace.engine.streams.Work.SealStream;
 import io.headrace.engine.streams.Work.Subject;
 import io.headrace.engine.streams.api.SegmentRange;
 import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamReply.Code;
@@ -122,7 +123,10 @@ final class StreamEnd implements Workflow {
                     c.remove(new RetiredRow(surplus, 0));
                 }
                 c.end(subject);
+                List<Row.SubscriberRow> subscribers =
+                        List.copyOf(c.state().subscribers(stream.name()).values());
                 c.remove(stream.row);
+                subscribers.forEach(subscriber -> c.put(subscriber.at(StreamCut.UNBOUNDED)));
                 c.answer(subject, Event.DELETED, DeleteStreamStatus.SUCCESS);
             }
         }

@@ -66,6 +66,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     private final Retention retention;
     private final GroupLifecycle groups = new GroupLifecycle();
     private final Subscriptions subscriptions = new Subscriptions();
+    private final SubscriptionRenewal renewal = new SubscriptionRenewal();
     private final KeyValueTables tables = new KeyValueTables();
     private final TimeQueries times = new TimeQueries();
     private final Mirroring mirroring = new Mirroring();
@@ -189,6 +190,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         workflows.putVolatile(Subject.OfSample.class, retention);
         workflows.putVolatile(Subject.OfMark.class, emission);
         workflows.putVolatile(Subject.OfQuestion.class, times);
+        workflows.putVolatile(Subject.OfSubscriptions.class, renewal);
         workflows.check();
     }
 
@@ -322,6 +324,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
                 workflows.start(new Subject.OfScope(name));
             }
             scope.groupWork.keySet().forEach(g -> workflows.start(new Subject.OfGroup(name, g)));
+            renewal.recovered(scope, c);
             scope.tableWork.keySet().forEach(t -> workflows.start(new Subject.OfTable(name, t)));
             for (StreamData stream : scope.streams.values()) {
                 transactions.recovered(stream, c);

@@ -109,6 +109,9 @@ sealed interface Work {
         /** A stream whose watermark is being emitted. Its {@link Row.MarkRow} holds the state. */
         record OfMark(StreamName stream) implements Subject {}
 
+        /** A reader group whose subscriptions are being renewed. Not durable. */
+        record OfSubscriptions(String scope, String group) implements Subject {}
+
         /** A question that is put to segments; see {@link TimeQueries}. Not durable. */
         record OfQuestion(long number) implements Subject {}
 

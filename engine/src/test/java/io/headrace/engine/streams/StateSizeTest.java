@@ -22,6 +22,13 @@ class StateSizeTest {
         assertThat(state.size.bytes()).isEqualTo(sum(state));
 
         state.remove(new ScopeRow("s", new UUID(0, 0), 0, false));
+        assertThat(state.size.bytes())
+                .as("subscriptions outlive the scope")
+                .isEqualTo(sum(state))
+                .isPositive();
+        DurableExamples.rows().stream()
+                .filter(Row.SubscriberRow.class::isInstance)
+                .forEach(state::remove);
         assertThat(state.size.bytes()).isZero();
     }
 

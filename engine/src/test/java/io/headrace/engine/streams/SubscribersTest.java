@@ -15,6 +15,7 @@ import static io.headrace.engine.streams.epochs.EpochExamples.id;
 import static io.headrace.engine.streams.epochs.EpochExamples.ranges;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.engine.streams.api.InternalCommand;
 import io.headrace.engine.streams.api.ReaderGroupConfiguration;
 import io.headrace.engine.streams.api.RetentionPolicy;
 import io.headrace.engine.streams.api.StreamCommand;
@@ -252,5 +253,36 @@ class SubscribersTest {
         release(rig, "g", GROUP, cut(1, 3));
         rig.pass(3_000);
         assertThat(head(rig)).isEqualTo(cut(1, 3));
+    }
+
+    /** The group is in another partition, so this one sees only its call. */
+    @Test
+    void retainsUnreadEventsForGroupOfAnotherPartition() {
+        Rig rig = new Rig(0, RetainedStreams.EACH_SECOND);
+        rig.ask(new InternalCommand.AddSubscriber(S, "remote/g", GROUP, 0, StreamCut.UNBOUNDED));
+        for (int number = 0; number < 2; number++) {
+            rig.ask(new StreamCommand.DeleteScopeRecursive("s"));
+            RetainedStreams.prepare(rig, 1, RetentionPolicy.Type.SIZE, 10, 1_000);
+            for (int i = 0; i < 3; i++) {
+                append(rig, segment(number, 0), 10);
+                rig.pass(5_000);
+            }
+            assertThat(head(rig)).isEqualTo(cut(number, 0));
+        }
+        rig.ask(new InternalCommand.RemoveSubscriber(S, "remote/g", GROUP));
+        rig.pass(5_000);
+        assertThat(head(rig)).isEqualTo(cut(1, 20));
+    }
+
+    /** Version 0.1.0 dropped the subscription together with the stream. */
+    @Test
+    void restoresMissingSubscriptionAfterRecovery() {
+        Rig rig = rig(1, RetentionPolicy.Type.SIZE, 10, Long.MAX_VALUE);
+        subscribe(rig, "g", GROUP);
+        rig.ask(new InternalCommand.RemoveSubscriber(S, "s/g", GROUP));
+        rig.crash();
+        rig.pass(1_000);
+        assertThat(((StreamReply.Subscribers) rig.ask(new StreamCommand.ListSubscribers(S))).subscribers())
+                .containsExactly("s/g");
     }
 }

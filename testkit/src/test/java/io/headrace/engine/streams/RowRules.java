@@ -137,12 +137,11 @@ final class RowRules {
         if (stream == null || policy == null || policy.max() != Long.MAX_VALUE) {
             return;
         }
-        for (Row.SubscriberRow subscriber : stream.subscribers.values()) {
+        for (StreamCut position : Subscriptions.positions(stream, state)) {
             require(
-                    subscriber.cut().isUnbounded()
-                            || StreamCuts.compare(stream.graph, subscriber.cut(), verify.cut()) == Order.EQUAL_OR_AFTER,
+                    StreamCuts.compare(stream.graph, position, verify.cut()) == Order.EQUAL_OR_AFTER,
                     row,
-                    "it is needed by " + subscriber);
+                    "a subscriber is at " + position);
         }
     }
 

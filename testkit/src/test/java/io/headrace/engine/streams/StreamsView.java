@@ -126,7 +126,7 @@ public final class StreamsView {
         return streams;
     }
 
-    private static Stream view(StreamData data) {
+    private Stream view(StreamData data) {
         List<List<SegmentRange>> epochs = new ArrayList<>();
         data.graph.epochs().forEach(epoch -> epochs.add(epoch.segments()));
         Map<UUID, TransactionState> transactions = new TreeMap<>();
@@ -135,8 +135,8 @@ public final class StreamsView {
                 ? new TreeMap<>()
                 : data.truncation.cut().offsets();
         Map<String, Subscription> subscribers = new TreeMap<>();
-        data.subscribers.forEach(
-                (name, row) -> subscribers.put(name, new Subscription(row.groupId(), row.generation())));
+        state.subscribers(data.name())
+                .forEach((name, row) -> subscribers.put(name, new Subscription(row.groupId(), row.generation())));
         return new Stream(data.name(), data.isSealed(), epochs, head, transactions, subscribers);
     }
 

@@ -196,14 +196,8 @@ final class GroupDirector extends Actor {
             require(found == null, stream + " has the subscription " + found + " of the group " + present);
             return;
         }
-        boolean right = found != null && found.groupId().equals(present.id());
-        StreamLife life = lives.get(stream);
-        if (life != null && casts.stream().anyMatch(cast -> cast.life == life)) {
-            right &= found != null && found.generation() == present.generation();
-        } else {
-            // It was not there when the group was made what it is.
-            right |= found == null;
-        }
+        boolean right =
+                found != null && found.groupId().equals(present.id()) && found.generation() == present.generation();
         require(right, stream + " has the subscription " + found + ", not that of the group " + present);
     }
 

@@ -102,11 +102,11 @@ final class StreamsSimulation {
         }
     }
 
-    /** Without an upper limit: what subscribers need stays. */
+    /** Half of the policies have a maximum, beyond which retention ignores subscribers. */
     private RetentionPolicy retention() {
-        return random.nextBoolean()
-                ? new RetentionPolicy(RetentionPolicy.Type.SIZE, random.nextInt(2_000), Long.MAX_VALUE)
-                : new RetentionPolicy(RetentionPolicy.Type.TIME, random.nextInt(3_000), Long.MAX_VALUE);
+        RetentionPolicy.Type type = random.nextBoolean() ? RetentionPolicy.Type.SIZE : RetentionPolicy.Type.TIME;
+        long min = random.nextInt(type == RetentionPolicy.Type.SIZE ? 2_000 : 3_000);
+        return new RetentionPolicy(type, min, min % 2 == 0 ? Long.MAX_VALUE : 3 * min);
     }
 
     void run() {
