@@ -10,6 +10,7 @@ import io.headrace.mirror.archive.ArchiveSource;
 import io.headrace.mirror.archive.ArchiveTarget;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
+import io.headrace.tiering.claim.GuardedStorage;
 import io.vertx.core.Future;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -45,7 +46,8 @@ public final class Ends implements AutoCloseable {
         try {
             this.source = from instanceof Place.Server server
                     ? new ServerSource(resources(server))
-                    : await(() -> ArchiveSource.open(storage((Place.Archive) from), loop()::execute));
+                    : await(() -> ArchiveSource.open(
+                            GuardedStorage.readOnly(storage((Place.Archive) from)), loop()::execute));
             this.target = to instanceof Place.Server server
                     ? new ServerTarget(resources(server), mirror)
                     : await(() -> ArchiveTarget.open(storage((Place.Archive) to), loop()::execute, mirror));

@@ -13,7 +13,8 @@ import java.util.zip.CRC32C;
 /**
  * The durable metadata of a log: the content of its ZooKeeper node.
  *
- * <p>Durable format, version 2, big-endian:
+ * <p>Durable format, version 3, big-endian. Version 2 has the same layout. The new number keeps nodes of 0.1.0, which cannot read
+ * checksummed chunks, from opening a partition that a later version has owned.
  *
  * <pre>
  * i32 magic "HRLD" | u8 version
@@ -31,7 +32,8 @@ import java.util.zip.CRC32C;
  */
 record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint> checkpoints, List<LedgerRef> ledgers) {
     private static final int MAGIC = 0x48524C44;
-    private static final int VERSION = 2;
+    private static final int VERSION = 3;
+    private static final int OLDEST_VERSION = 2;
     private static final int FIXED_BYTES = 4 + 1 + 8 + 16 + 8 + 1 + 4 + 4;
     private static final int CHECKPOINT_BYTES = 8 + 2;
     private static final int LEDGER_BYTES = 16;
@@ -120,7 +122,7 @@ record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint>
                 throw new IllegalArgumentException("it does not start with a descriptor's magic number");
             }
             int version = in.get();
-            if (version != VERSION) {
+            if (version < OLDEST_VERSION || version > VERSION) {
                 throw new IllegalArgumentException(
                         "its format version is " + version + ", this program knows " + VERSION);
             }

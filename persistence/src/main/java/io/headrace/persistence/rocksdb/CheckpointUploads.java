@@ -147,6 +147,8 @@ final class CheckpointUploads {
      * @param files directory with the database's files; null if there is none
      */
     Checkpoint save(long frame, @Nullable Path files, ByteBuf snapshot) {
+        // Requested first: this verifies the claim on the storage.
+        String storage = identity();
         Map<String, StoredFile> present = new TreeMap<>();
         Map<String, ByteBuf> others = new TreeMap<>();
         if (files != null) {
@@ -156,7 +158,7 @@ final class CheckpointUploads {
         Manifest manifest = new Manifest(frame, stored, new ArrayList<>(present.values()), others);
         String chunk = newChunk("manifest");
         chunks.store(chunk, manifest.encode());
-        Checkpoint checkpoint = new Checkpoint(identity() + ":" + chunk, frame);
+        Checkpoint checkpoint = new Checkpoint(storage + ":" + chunk, frame);
         known.put(checkpoint.location(), manifest);
         tables.keySet().retainAll(present.keySet());
         return checkpoint;

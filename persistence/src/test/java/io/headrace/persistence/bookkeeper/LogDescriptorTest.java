@@ -31,8 +31,9 @@ class LogDescriptorTest {
             DESCRIPTOR.withCheckpoints(List.of(new Checkpoint("42", 11), new Checkpoint("a/b", 4)));
 
     @Test
-    void format2IsWrittenAndRead() {
-        assertThat(HexFormat.of().formatHex(WITH_TWO.encode())).isEqualTo(VERSION_2);
+    void writesFormat3AndReadsFormat2() {
+        String version3 = VERSION_2.replace("48524c4402", "48524c4403").replace("35b4db68", "3e58387f");
+        assertThat(HexFormat.of().formatHex(WITH_TWO.encode())).isEqualTo(version3);
         assertThat(LogDescriptor.decode(HexFormat.of().parseHex(VERSION_2))).isEqualTo(WITH_TWO);
     }
 
@@ -57,8 +58,8 @@ class LogDescriptorTest {
     @Test
     void aNewerFormatIsRefusedByName() {
         byte[] newer = DESCRIPTOR.encode();
-        newer[4] = 3;
-        assertThatThrownBy(() -> LogDescriptor.decode(newer)).hasMessageContaining("version is 3");
+        newer[4] = 4;
+        assertThatThrownBy(() -> LogDescriptor.decode(newer)).hasMessageContaining("version is 4");
     }
 
     @Test

@@ -124,10 +124,10 @@ public final class ClusterNode {
         PartitionCounts counts = new PartitionCounts(
                 self.facts().segmentsPartitions(), self.facts().streamsPartitions());
 
-        LongTermStorage tier2 =
-                storage.longTermStorage(data, counts, self.facts().id());
+        LongTermStorage tier2 = storage.longTermStorage(data, counts, self.facts());
         BookKeeperLogStore logs = started.add("logs", storage.logs(), BookKeeperLogStore::close);
-        RocksCheckpointStore checkpoints = storage.checkpoints(data);
+        RocksCheckpointStore checkpoints =
+                storage.checkpoints(data, tier2.claim().orElseThrow());
         ZooKeeperRegistry registry = started.add(
                 "registry",
                 ZooKeeperRegistry.start(

@@ -4,6 +4,7 @@ package io.headrace.server.node;
 import io.headrace.engine.log.LogException;
 import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
 import io.headrace.persistence.bookkeeper.LogOptions;
+import io.headrace.persistence.bookkeeper.ZooKeeperTokenIssuer;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.persistence.rocksdb.RocksOptions;
 import io.headrace.persistence.tls.ProcessCertificate;
@@ -11,10 +12,13 @@ import io.headrace.server.StartException;
 import io.headrace.server.Started;
 import io.headrace.server.settings.Quorums;
 import io.headrace.server.settings.Settings;
-import io.headrace.server.storage.ClusterClaim;
+import io.headrace.server.storage.ClusterLabel;
 import io.headrace.server.storage.LongTermStorage;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
+import io.headrace.tiering.StorageException;
+import io.headrace.tiering.claim.StorageClaim;
+import io.headrace.verticles.cluster.ClusterFacts;
 import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import java.io.IOException;
@@ -68,12 +72,13 @@ final class ClusterStorage {
 
     /**
      * Opens the storage that all nodes share. A node with another one, such as a directory that is not mounted yet, does
-     * not start: it would take partitions from other nodes and could not open any. Nor does one with the storage of another cluster.
-     *
-     * @param cluster its id
+     * not start: it would take partitions from other nodes and could not open any. Nor does one with the storage of another cluster,
+     * or with ZooKeeper data that is older than the storage.
      */
-    LongTermStorage longTermStorage(Path data, PartitionCounts counts, String cluster)
+    LongTermStorage longTermStorage(Path data, PartitionCounts counts, ClusterFacts facts)
             throws IOException, InterruptedException {
+        ZooKeeperTokenIssuer issuer = started.add(
+                "storage tokens", new ZooKeeperTokenIssuer(logOptions(), facts.id()), ZooKeeperTokenIssuer::close);
         LongTermStorage tier2 = started.add(
                 "long-term storage",
                 LongTermStorage.open(
@@ -82,18 +87,20 @@ final class ClusterStorage {
                         counts.segmentsPartitions(),
                         PartitionMemory.blocks(settings),
                         Optional.empty(),
-                        Optional.empty()),
+                        storage -> issuer),
                 LongTermStorage::close);
-        String identity = tier2.identity(START_LIMIT);
-        ClusterClaim claim = tier2.claimOf(cluster);
+        ClusterLabel label = tier2.clusterLabel();
         // Neither the cluster nor the storage is tied to the other before both are known to be free.
-        boolean isClaimed = claim.verify();
+        try {
+            label.verify(facts.id());
+        } catch (StorageException e) {
+            throw new StartException("cannot read the long-term storage " + tier + ": " + e.getMessage(), e);
+        }
+        String identity = tier2.identity(START_LIMIT);
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, (int) START_LIMIT.toMillis())) {
             admin.verifyStorage(identity);
         }
-        if (!isClaimed) {
-            claim.make();
-        }
+        label.write(facts);
         return tier2;
     }
 
@@ -151,12 +158,12 @@ final class ClusterStorage {
     }
 
     /** Checkpoints are stored beside the data, where the next owner of a partition finds them. */
-    RocksCheckpointStore checkpoints(Path data) throws IOException {
+    RocksCheckpointStore checkpoints(Path data, StorageClaim claim) throws IOException {
         ChunkStorage chunks = started.add(
                 "chunks", ChunkStorages.open(LongTermStorage.below(tier, "checkpoints")), ChunkStorage::close);
         return started.add(
                 "rows",
-                new RocksCheckpointStore(data.resolve("rows"), chunks, RocksOptions.DEFAULT),
+                new RocksCheckpointStore(data.resolve("rows"), claim.guard(chunks), RocksOptions.DEFAULT),
                 RocksCheckpointStore::close);
     }
 }

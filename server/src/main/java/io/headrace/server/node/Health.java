@@ -5,6 +5,7 @@ import io.headrace.server.Version;
 import io.headrace.server.health.Problem;
 import io.headrace.server.storage.LocalJournal;
 import io.headrace.server.storage.LongTermStorage;
+import io.headrace.tiering.claim.StorageClaim;
 import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.host.HostedPartition;
 import io.headrace.verticles.host.PartitionHost;
@@ -83,6 +84,9 @@ public final class Health {
                 problems.add(new Problem(Problem.Kind.STORAGE_FAILS, partition, status.problem()));
             }
         });
+        tier2.claim()
+                .flatMap(StorageClaim::failure)
+                .ifPresent(error -> problems.add(new Problem(Problem.Kind.STORAGE_FAILS, "long-term storage", error)));
         sources.forEach(source -> problems.addAll(source.get()));
         return problems;
     }

@@ -23,10 +23,10 @@ import io.headrace.server.ports.OpenPorts;
 import io.headrace.server.ports.OwnAddresses;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.DataDirectory;
+import io.headrace.server.storage.LocalClaims;
 import io.headrace.server.storage.LocalJournal;
 import io.headrace.server.storage.LongTermStorage;
 import io.headrace.tiering.ChunkStorage;
-import io.headrace.tiering.ChunkStorages;
 import io.headrace.verticles.control.ControlVerticle;
 import io.headrace.verticles.control.Directory;
 import io.headrace.verticles.host.HostOptions;
@@ -83,10 +83,7 @@ public final class Standalone {
         LocalJournal journal = started.add("journal", LocalJournal.open(data.path(), settings), LocalJournal::close);
         Path rows = data.path().resolve("rows");
         Preload preload = started.add("preload", preload(rows), Preload::await);
-        ChunkStorage chunks = started.add(
-                "chunks",
-                ChunkStorages.open(data.path().resolve(LocalJournal.CHECKPOINTS).toUri()),
-                ChunkStorage::close);
+        ChunkStorage chunks = LocalClaims.openCheckpoints(data.path(), started);
         LongTermStorage tier2 = started.add(
                 "long-term storage",
                 LongTermStorage.open(
@@ -95,7 +92,7 @@ public final class Standalone {
                         counts.segmentsPartitions(),
                         PartitionMemory.blocks(settings),
                         Optional.of(journal),
-                        Optional.of(chunks)),
+                        storage -> LocalClaims.longTermIssuer(chunks, storage)),
                 LongTermStorage::close);
 
         journal.yieldSpace(() -> tier2.statuses().values().stream()

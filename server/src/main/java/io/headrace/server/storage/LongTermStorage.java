@@ -17,6 +17,8 @@ import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageTraits;
+import io.headrace.tiering.claim.StorageClaim;
+import io.headrace.tiering.claim.TokenIssuer;
 import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -32,6 +34,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,12 +48,6 @@ public final class LongTermStorage implements AutoCloseable {
 
     /** How long a start waits for a storage that does not answer, before the server serves without. */
     private static final long ANSWER_SECONDS = 10;
-
-    /**
-     * Time between two tokens of {@link ExclusiveStorage}. A copy of the data that is older than this, or than the last
-     * start, cannot take the storage from a running server.
-     */
-    private static final Duration TOKEN_PERIOD = Duration.ofMinutes(1);
 
     private static final int FLUSH_BYTES = 4 << 20;
 
@@ -67,6 +64,7 @@ public final class LongTermStorage implements AutoCloseable {
 
     private final URI address;
     private final @Nullable ChunkStorage storage;
+    private final @Nullable StorageClaim claim;
     private final StorageCalls calls;
     private final TierOptions options;
     private final MemoryBudget blocks;
@@ -80,6 +78,7 @@ public final class LongTermStorage implements AutoCloseable {
     private LongTermStorage(
             URI address,
             @Nullable ChunkStorage storage,
+            Function<ChunkStorage, TokenIssuer> issuer,
             StorageCalls calls,
             TierOptions options,
             MemoryBudget blocks,
@@ -87,7 +86,13 @@ public final class LongTermStorage implements AutoCloseable {
             long staysBytes) {
         this.address = address;
         this.staysBytes = staysBytes;
-        this.storage = storage;
+        if (storage == null) {
+            this.claim = null;
+            this.storage = null;
+        } else {
+            this.claim = new StorageClaim(storage, issuer.apply(storage), StorageClaim.PERIOD, FatalErrors::endNow);
+            this.storage = claim.guard(storage);
+        }
         this.calls = calls;
         this.options = options;
         this.blocks = blocks;
@@ -101,8 +106,7 @@ public final class LongTermStorage implements AutoCloseable {
      * @param partitions how many there will be
      * @param blockBytes memory of all partitions for what is read back
      * @param journal the log, if that is in files of this server
-     * @param chunks the storage {@code chunks} in the data directory, if copies of the directory must be kept from sharing the
-     *     long-term storage
+     * @param issuer returns the issuer of the ownership claim on the opened storage
      * @throws StartException if it cannot be used
      */
     public static LongTermStorage open(
@@ -111,7 +115,7 @@ public final class LongTermStorage implements AutoCloseable {
             int partitions,
             long blockBytes,
             Optional<LocalJournal> journal,
-            Optional<ChunkStorage> chunks)
+            Function<ChunkStorage, TokenIssuer> issuer)
             throws IOException {
         Optional<URI> chosen = settings.get(Settings.TIER2);
         if (chosen.isEmpty()) {
@@ -119,11 +123,8 @@ public final class LongTermStorage implements AutoCloseable {
         }
         URI address = chosen.orElse(data.resolve("tier2").toUri());
         StorageCalls calls = new StorageCalls();
-        // Each copy of the data directory has a default storage of its own, unless that is a link to another place.
-        boolean isInside =
-                chosen.isEmpty() && data.resolve("tier2").toRealPath().startsWith(data.toRealPath());
-        Optional<ChunkStorage> copied = isInside ? Optional.empty() : chunks;
-        ChunkStorage storage = address.equals(Settings.NO_TIER2) ? null : open(address, calls, copied);
+
+        ChunkStorage storage = address.equals(Settings.NO_TIER2) ? null : new MeasuredStorage(open(address), calls);
         boolean staysInLog =
                 settings.isDefault(Settings.TIER2_DELAY) && journal.isPresent() && isOnDiskOf(data, address);
         long stays = staysInLog ? journal.get().budgetBytes() : 0;
@@ -138,7 +139,14 @@ public final class LongTermStorage implements AutoCloseable {
                 (staysInLog ? stays / PIECES_PART : most / 2) / partitions,
                 TierLimits.DEFAULT.withOpenChunks(openChunks));
         return new LongTermStorage(
-                address, storage, calls, options, Tier.blocks(blockBytes, partitions), new LagBound(most), stays);
+                address,
+                storage,
+                issuer,
+                calls,
+                options,
+                Tier.blocks(blockBytes, partitions),
+                new LagBound(most),
+                stays);
     }
 
     /** Whether a storage is on the same disk as a directory: then moving data there frees nothing. */
@@ -159,13 +167,6 @@ public final class LongTermStorage implements AutoCloseable {
         String query = storage.getRawQuery() == null ? "" : "?" + storage.getRawQuery();
         String authority = storage.getRawAuthority() == null ? "" : storage.getRawAuthority();
         return URI.create(storage.getScheme() + "://" + authority + path + query);
-    }
-
-    private static ChunkStorage open(URI address, StorageCalls calls, Optional<ChunkStorage> copied) {
-        ChunkStorage storage = open(address);
-        return copied.isEmpty()
-                ? new MeasuredStorage(storage, calls)
-                : new ExclusiveStorage(storage, calls, copied.get(), TOKEN_PERIOD, FatalErrors::endNow);
     }
 
     private static ChunkStorage open(URI address) {
@@ -189,12 +190,29 @@ public final class LongTermStorage implements AutoCloseable {
         } else {
             storage.identity(Runnable::run, Callback.of(identity::complete, identity::fail));
         }
-        return Await.result("asking the long-term storage " + address + " for its identity", identity.future(), limit);
+        try {
+            return Await.result(
+                    "asking the long-term storage " + address + " for its identity", identity.future(), limit);
+        } catch (StartException e) {
+            throwIfConflict();
+            throw e;
+        }
     }
 
-    /** What keeps other clusters out of this storage. */
-    public ClusterClaim claimOf(String cluster) {
-        return new ClusterClaim(Objects.requireNonNull(storage), cluster);
+    private void throwIfConflict() {
+        claim().flatMap(StorageClaim::conflict).ifPresent(reason -> {
+            throw new StartException(reason);
+        });
+    }
+
+    /** The label of the cluster that uses this storage. It can be written after {@link #identity} has returned. */
+    public ClusterLabel clusterLabel() {
+        return new ClusterLabel(Objects.requireNonNull(storage));
+    }
+
+    /** The ownership claim; empty if there is no storage. */
+    public Optional<StorageClaim> claim() {
+        return Optional.ofNullable(claim);
     }
 
     /** The storage as one partition uses it. The partition counts as starting from here on. */
@@ -217,9 +235,7 @@ public final class LongTermStorage implements AutoCloseable {
     public void awaitKnown() throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(ANSWER_SECONDS);
         while (partitions.values().stream().anyMatch(status -> status.state() == TierStatus.State.STARTING)) {
-            if (storage instanceof ExclusiveStorage exclusive) {
-                exclusive.verifyNotRefused();
-            }
+            throwIfConflict();
             if (System.nanoTime() > deadline) {
                 LOG.warn(
                         "the long-term storage {} does not answer: until it does, new data stays in the log, and data"
@@ -319,6 +335,7 @@ public final class LongTermStorage implements AutoCloseable {
 
     @Override
     public void close() {
+        claim().ifPresent(StorageClaim::close);
         if (storage != null) {
             storage.close();
         }

@@ -15,7 +15,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A storage whose calls are counted. */
-class MeasuredStorage implements ChunkStorage {
+final class MeasuredStorage implements ChunkStorage {
     private final ChunkStorage storage;
     private final StorageCalls calls;
 

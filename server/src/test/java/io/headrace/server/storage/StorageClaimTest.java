@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.headrace.server.DirectoryTrees;
 import io.headrace.server.StartException;
 import io.headrace.server.TestServer;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
+import io.headrace.tiering.SyncChunkClient;
+import io.headrace.tiering.claim.StorageClaim;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class ExclusiveStorageTest {
+final class StorageClaimTest {
     private static final Duration NEVER = Duration.ofDays(1);
     private static final String REFUSED = "another copy of this data directory";
     private static final Pattern TOKEN = Pattern.compile("chunks/tokens/\\S+");
@@ -67,7 +70,7 @@ final class ExclusiveStorageTest {
     @Test
     void aKillBetweenBothTokensLocksNobodyOut() throws IOException {
         start(data);
-        Files.createFile(onlyOneIn(data.resolve("chunks/tokens")).resolve("000000000002-killed"));
+        Files.createFile(onlyOneIn(data.resolve("chunks/tokens")).resolve("000000000003-killed"));
         start(data);
         start(data);
     }
@@ -79,7 +82,9 @@ final class ExclusiveStorageTest {
         start(data);
         Path away = temporary.resolve("away");
         try (ChunkStorage chunks = chunks(copy);
-                ChunkStorage shared = shared(chunks, NEVER, reason -> {})) {
+                ChunkStorage longTerm = ChunkStorages.open(storage.toUri());
+                StorageClaim claim = claim(chunks, longTerm, NEVER, reason -> {})) {
+            ChunkStorage shared = claim.guard(longTerm);
             Files.move(storage, away);
             assertThatThrownBy(() -> identify(shared)).hasMessageContaining("mount the file system again");
             Files.move(away, storage);
@@ -91,10 +96,16 @@ final class ExclusiveStorageTest {
     void aServerThatRunsNoticesAnotherCopy() throws Exception {
         CompletableFuture<String> lost = new CompletableFuture<>();
         try (ChunkStorage chunks = chunks(data);
-                ChunkStorage shared = shared(chunks, Duration.ofMillis(10), lost::complete)) {
-            identify(shared);
+                ChunkStorage longTerm = ChunkStorages.open(storage.toUri());
+                StorageClaim claim = claim(chunks, longTerm, Duration.ofMillis(10), lost::complete)) {
+            SyncChunkClient guarded = new SyncChunkClient(claim.guard(longTerm));
+            assertThatThrownBy(() -> guarded.delete("chunk")).hasMessageContaining("not verified yet");
+            guarded.identity();
+            guarded.put("chunk", "data");
             useByAnotherCopy();
             assertThat(lost.get(60, TimeUnit.SECONDS)).contains(REFUSED);
+            assertThatThrownBy(() -> guarded.delete("chunk")).hasMessageContaining(REFUSED);
+            assertThat(guarded.read("chunk")).contains("data");
         }
     }
 
@@ -123,8 +134,9 @@ final class ExclusiveStorageTest {
     /** Does with the storage what a server on this directory does when it starts, and ends. */
     private void start(Path directory) {
         try (ChunkStorage chunks = chunks(directory);
-                ChunkStorage shared = shared(chunks, NEVER, reason -> {})) {
-            identify(shared);
+                ChunkStorage longTerm = ChunkStorages.open(storage.toUri());
+                StorageClaim claim = claim(chunks, longTerm, NEVER, reason -> {})) {
+            identify(claim.guard(longTerm));
         }
     }
 
@@ -132,8 +144,9 @@ final class ExclusiveStorageTest {
         return ChunkStorages.open(directory.resolve("chunks").toUri());
     }
 
-    private ChunkStorage shared(ChunkStorage chunks, Duration period, Consumer<String> onLoss) {
-        return new ExclusiveStorage(ChunkStorages.open(storage.toUri()), new StorageCalls(), chunks, period, onLoss);
+    private static StorageClaim claim(
+            ChunkStorage chunks, ChunkStorage longTerm, Duration period, Consumer<String> onLoss) {
+        return new StorageClaim(longTerm, LocalClaims.longTermIssuer(chunks, longTerm), period, onLoss);
     }
 
     private static void identify(ChunkStorage shared) {
@@ -153,12 +166,6 @@ final class ExclusiveStorageTest {
     }
 
     private Path copy(Path directory) throws IOException {
-        Path copy = temporary.resolve("copy");
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, copy.resolve(directory.relativize(file)));
-            }
-        }
-        return copy;
+        return DirectoryTrees.copy(directory, temporary.resolve("copy"));
     }
 }

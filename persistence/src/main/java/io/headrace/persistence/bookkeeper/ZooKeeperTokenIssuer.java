@@ -1,0 +1,130 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.persistence.bookkeeper;
+
+import io.headrace.tiering.StorageException;
+import io.headrace.tiering.claim.ClaimToken;
+import io.headrace.tiering.claim.TokenIssuer;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongUnaryOperator;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.Op;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.data.Stat;
+
+/**
+ * Issues the tokens of a cluster's storage claim. One ZooKeeper node, next to the log descriptors, holds the newest generation as a
+ * big-endian i64. Thread-safe; all methods block.
+ */
+public final class ZooKeeperTokenIssuer implements TokenIssuer, AutoCloseable {
+    private static final String PATH = "/headrace/storage-generation";
+    private static final long RETRY_MILLIS = 100;
+
+    private final String cluster;
+    private final long timeoutNanos;
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    private final ZooKeeperSession session;
+
+    /**
+     * Starts connecting.
+     *
+     * @param cluster the ID of the cluster
+     */
+    public ZooKeeperTokenIssuer(LogOptions options, String cluster) throws IOException {
+        this.cluster = cluster;
+        this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(options.metadataMillis());
+        this.session = new ZooKeeperSession(options.zooKeeper(), options.sessionMillis(), timer);
+    }
+
+    @Override
+    public String owner() {
+        return cluster;
+    }
+
+    @Override
+    public boolean isShared() {
+        return true;
+    }
+
+    @Override
+    public boolean hasIssued(ClaimToken token) {
+        return update(LongUnaryOperator.identity()) >= token.generation();
+    }
+
+    @Override
+    public ClaimToken issue() {
+        return ClaimToken.create(update(generation -> generation + 1));
+    }
+
+    /** Accepts a token and all earlier ones. Only for metadata that has just been rebuilt from the storage. */
+    public void adopt(ClaimToken token) {
+        update(generation -> Math.max(generation, token.generation()));
+    }
+
+    @Override
+    public String describeConflict(ClaimToken token) {
+        return "ZooKeeper's data is older than long-term storage, which is at generation " + token.generation()
+                + ", so it was probably restored from a backup. Using it would delete newer events. Put the current ZooKeeper data back,"
+                + " or see headrace cluster rebuild --help";
+    }
+
+    /** Returns the new generation. Even an unchanged value is confirmed by the quorum, because a plain read may be stale. */
+    private long update(LongUnaryOperator change) {
+        long start = System.nanoTime();
+        try {
+            while (true) {
+                try {
+                    return tryUpdate(session.client(), change);
+                } catch (KeeperException e) {
+                    if (timer.isShutdown() || System.nanoTime() - start > timeoutNanos) {
+                        throw new StorageException(
+                                StorageException.Kind.UNAVAILABLE,
+                                "cannot verify ownership of long-term storage: ZooKeeper returned " + e.code(),
+                                e);
+                    }
+                    if (e.code() != KeeperException.Code.BADVERSION) {
+                        TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+                    }
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StorageException(StorageException.Kind.UNAVAILABLE, "interrupted while waiting for ZooKeeper", e);
+        }
+    }
+
+    private static long tryUpdate(ZooKeeper client, LongUnaryOperator change)
+            throws KeeperException, InterruptedException {
+        Stat stat = new Stat();
+        long current;
+        try {
+            current = ByteBuffer.wrap(client.getData(PATH, false, stat)).getLong();
+        } catch (KeeperException.NoNodeException e) {
+            long first = change.applyAsLong(0);
+            client.create(PATH, encode(first), ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+            return first;
+        }
+        long next = change.applyAsLong(current);
+        client.multi(List.of(
+                next == current
+                        ? Op.check(PATH, stat.getVersion())
+                        : Op.setData(PATH, encode(next), stat.getVersion())));
+        return next;
+    }
+
+    private static byte[] encode(long generation) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(generation).array();
+    }
+
+    @Override
+    public void close() {
+        timer.shutdownNow();
+        session.close();
+    }
+}

@@ -1,0 +1,98 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.storage;
+
+import io.headrace.server.StartException;
+import io.headrace.server.settings.Settings;
+import io.headrace.tiering.ChunkStorage;
+import io.headrace.tiering.StorageException;
+import io.headrace.tiering.SyncChunkClient;
+import io.headrace.verticles.cluster.ClusterFacts;
+import io.vertx.core.json.JsonObject;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Describes, inside long-term storage, the cluster that uses it. All methods block. There are two chunks, each created once:
+ *
+ * <pre>
+ * cluster          the ID of the cluster
+ * cluster-layout   the CRC32C of the next line in hexadecimal, then its {@link ClusterFacts} as JSON; since 0.2.0
+ * </pre>
+ */
+public final class ClusterLabel {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterLabel.class);
+    private static final String ID = "cluster";
+    private static final String LAYOUT = "cluster-layout";
+
+    private final SyncChunkClient storage;
+
+    /** The caller remains responsible for closing the storage. */
+    public ClusterLabel(ChunkStorage storage) {
+        this.storage = new SyncChunkClient(storage);
+    }
+
+    /** The ID of the cluster; empty if no cluster has used the storage. */
+    public Optional<String> id() {
+        return storage.read(ID);
+    }
+
+    /** The slot tables of the cluster; empty if they are missing or corrupt. */
+    public Optional<ClusterFacts> layout() {
+        return storage.read(LAYOUT)
+                .map(text -> text.split("\n", 2))
+                .filter(lines -> lines.length == 2 && lines[0].equals(checksum(lines[1])))
+                .map(lines -> ClusterFacts.fromJson(new JsonObject(lines[1])));
+    }
+
+    /**
+     * Returns whether the storage is labelled with this cluster; false if it has no label.
+     *
+     * @throws StartException if it belongs to another cluster, whose checkpoints have the same names
+     */
+    public boolean verify(String cluster) {
+        Optional<String> owner = id();
+        if (owner.isPresent() && !owner.get().equals(cluster)) {
+            throw new StartException(
+                    "the long-term storage (--" + Settings.TIER2.name() + ") belongs to another cluster, " + owner.get()
+                            + ": use another directory or prefix. If that cluster has lost its ZooKeeper data, see headrace cluster rebuild --help");
+        }
+        return owner.isPresent();
+    }
+
+    /**
+     * Writes the missing parts of the label. A full storage is left to a later start, because only a running cluster can free space.
+     *
+     * @throws StartException if the storage belongs to another cluster
+     */
+    public void write(ClusterFacts facts) {
+        try {
+            if (!verify(facts.id())) {
+                storage.put(ID, facts.id());
+            }
+        } catch (StorageException e) {
+            if (!verify(facts.id()) && e.kind() != StorageException.Kind.FULL) {
+                throw e;
+            }
+        }
+        try {
+            if (layout().isEmpty()) {
+                String json = facts.toJson().encode();
+                storage.delete(LAYOUT);
+                storage.put(LAYOUT, checksum(json) + "\n" + json);
+            }
+        } catch (StorageException e) {
+            if (e.kind() != StorageException.Kind.ALREADY_EXISTS) {
+                LOG.warn("Failed to store the cluster layout; the next start retries: {}", e.getMessage());
+            }
+        }
+    }
+
+    private static String checksum(String text) {
+        CRC32C crc = new CRC32C();
+        crc.update(text.getBytes(StandardCharsets.UTF_8));
+        return Long.toHexString(crc.getValue());
+    }
+}

@@ -1,0 +1,177 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.persistence.ensemble.TestEnsemble;
+import io.headrace.server.DirectoryTrees;
+import io.headrace.server.Server;
+import io.headrace.server.launch.Main;
+import io.headrace.server.ports.Addresses;
+import io.headrace.server.settings.Settings;
+import io.headrace.testkit.net.TestPorts;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** ZooKeeper, a bookie and nodes in this process, operated through the command line. */
+final class InProcessCluster implements AutoCloseable {
+    final Path tier2;
+
+    /** Holds the data of ZooKeeper and the bookie. */
+    final Path ensembleDirectory;
+
+    private final Path directory;
+    private final List<Server<Addresses>> nodes = new ArrayList<>();
+    private @Nullable TestEnsemble ensemble;
+
+    /** The outcome of a command; {@code output} has both standard streams. */
+    record Result(int exitCode, String output) {}
+
+    InProcessCluster(Path directory) {
+        this.directory = directory;
+        this.tier2 = directory.resolve("tier2");
+        this.ensembleDirectory = directory.resolve("ensemble");
+    }
+
+    void startEnsemble() throws InterruptedException {
+        ensemble = TestEnsemble.start(ensembleDirectory);
+    }
+
+    String zooKeeper() {
+        return Objects.requireNonNull(ensemble).connectString();
+    }
+
+    /** @param overrides names and values of settings, alternating */
+    Addresses startNode(String... overrides) {
+        String id = "node-" + nodes.size();
+        Map<String, String> options = new HashMap<>(Map.of(
+                "data",
+                directory.resolve(id).toString(),
+                "node",
+                id,
+                "zookeeper",
+                zooKeeper(),
+                "bookies",
+                "1/1/1",
+                "tier2",
+                tier2.toUri().toString(),
+                "tier2-delay",
+                "100ms",
+                "segments-partitions",
+                "2"));
+        for (String listener : List.of("controller", "store", "http", "bus")) {
+            options.put(listener + "-port", Integer.toString(TestPorts.next()));
+        }
+        for (int i = 0; i < overrides.length; i += 2) {
+            options.put(overrides[i], overrides[i + 1]);
+        }
+        Server<Addresses> node = ClusterNode.start(Settings.resolve(options, Map.of(), null));
+        nodes.add(node);
+        return node.addresses();
+    }
+
+    void stopNodes() {
+        nodes.forEach(Server::end);
+        nodes.clear();
+    }
+
+    /** Runs a command whose arguments are separated by spaces. */
+    Result run(String command, String input) {
+        Map<String, String> environment = new HashMap<>(Map.of("HEADRACE_ZOOKEEPER", zooKeeper()));
+        if (!nodes.isEmpty()) {
+            environment.put("HEADRACE_CONTROLLER", nodes.get(0).addresses().controller());
+            environment.put("HEADRACE_HTTP", nodes.get(0).addresses().http());
+        }
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);
+        int exitCode = new Main(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)), out, out, environment)
+                .run(command.split(" ", -1));
+        return new Result(exitCode, output.toString(StandardCharsets.UTF_8));
+    }
+
+    /** Runs a command, asserts its exit code and returns its output. */
+    String expect(int exitCode, String command) {
+        Result result = run(command, "");
+        assertThat(result.exitCode()).as("%s: %s", command, result.output()).isEqualTo(exitCode);
+        return result.output();
+    }
+
+    /** Repeats a command until its output contains the text. */
+    Result awaitOutput(String command, String text) throws InterruptedException {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
+        Result result = run(command, "");
+        while (!result.output().contains(text) && System.nanoTime() < deadline) {
+            TimeUnit.MILLISECONDS.sleep(100);
+            result = run(command, "");
+        }
+        assertThat(result.output()).contains(text);
+        return result;
+    }
+
+    void createStream(String stream) {
+        expect(0, "scope create --if-absent " + stream.substring(0, stream.indexOf('/')));
+        expect(0, "stream create " + stream);
+    }
+
+    /** The events {@code from} (inclusive) to {@code to} (exclusive), one per line. */
+    static String events(int from, int to) {
+        return IntStream.range(from, to).mapToObj(i -> "event-" + i + "\n").collect(Collectors.joining());
+    }
+
+    void write(String stream, int from, int to) {
+        Result result = run("write " + stream, events(from, to));
+        assertThat(result.exitCode()).as(result.output()).isZero();
+    }
+
+    /** Writes events to a stream with one segment, and waits until they are in long-term storage. */
+    void writeAndFlush(String stream, int from, int to) throws IOException, InterruptedException {
+        write(stream, from, to);
+        while (!isInChunk("event-" + (to - 1))) {
+            TimeUnit.MILLISECONDS.sleep(50);
+        }
+        awaitOutput("tier --output json", "\"logBytes\":0,");
+    }
+
+    boolean isInChunk(String text) throws IOException {
+        try {
+            for (Path file : DirectoryTrees.files(tier2)) {
+                if (Files.readString(file, StandardCharsets.ISO_8859_1).contains(text)) {
+                    return true;
+                }
+            }
+            return false;
+        } catch (NoSuchFileException | UncheckedIOException deletedConcurrently) {
+            return isInChunk(text);
+        }
+    }
+
+    /** Stops all processes. They can be started again. */
+    void stop() {
+        stopNodes();
+        if (ensemble != null) {
+            ensemble.close();
+            ensemble = null;
+        }
+    }
+
+    @Override
+    public void close() {
+        stop();
+    }
+}

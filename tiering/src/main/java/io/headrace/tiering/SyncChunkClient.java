@@ -1,0 +1,87 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.tiering;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.nio.charset.StandardCharsets;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+
+/**
+ * Blocking access to small chunks, for threads that may wait. Each method returns by the storage's deadline, and throws
+ * {@link StorageException} on failure.
+ */
+public final class SyncChunkClient {
+    private static final int PAGE = 1_000;
+
+    private final ChunkStorage storage;
+
+    /** The caller remains responsible for closing the storage. */
+    public SyncChunkClient(ChunkStorage storage) {
+        this.storage = storage;
+    }
+
+    /** See {@link ChunkStorage#identity}. */
+    public String identity() {
+        return await(callback -> storage.identity(Runnable::run, callback));
+    }
+
+    /** Creates a chunk with the UTF-8 form of the text. */
+    public void put(String chunk, String text) {
+        ByteBuf bytes = Unpooled.wrappedBuffer(text.getBytes(StandardCharsets.UTF_8));
+        await((Callback<Done> callback) -> storage.put(chunk, bytes, Runnable::run, callback));
+    }
+
+    /** Reads a whole chunk as UTF-8; empty if the chunk does not exist. */
+    public Optional<String> read(String chunk) {
+        try {
+            int length =
+                    Math.toIntExact(await((Callback<Long> callback) -> storage.length(chunk, Runnable::run, callback)));
+            if (length == 0) {
+                return Optional.of("");
+            }
+            ByteBuf bytes =
+                    await(callback -> storage.read(chunk, 0, Unpooled.buffer(length, length), Runnable::run, callback));
+            String text = bytes.toString(StandardCharsets.UTF_8);
+            bytes.release();
+            return Optional.of(text);
+        } catch (StorageException e) {
+            if (e.kind() == StorageException.Kind.NOT_FOUND) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    /** See {@link ChunkStorage#delete}. */
+    public void delete(String chunk) {
+        await((Callback<Done> callback) -> storage.delete(chunk, Runnable::run, callback));
+    }
+
+    /** Lists the chunks below a prefix, which is empty or ends with a slash. The names are relative to the prefix. */
+    public NavigableSet<String> list(String prefix) {
+        NavigableSet<String> names = new TreeSet<>();
+        String next = null;
+        do {
+            String from = next;
+            ChunkPage page = await(callback -> storage.list(prefix, from, PAGE, Runnable::run, callback));
+            page.chunks().forEach(info -> names.add(info.chunk().substring(prefix.length())));
+            next = page.next();
+        } while (next != null);
+        return names;
+    }
+
+    private static <T> T await(Consumer<Callback<T>> request) {
+        CompletableFuture<T> response = new CompletableFuture<>();
+        request.accept(Callback.of(response::complete, response::completeExceptionally));
+        try {
+            return response.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof StorageException failure ? failure : e;
+        }
+    }
+}

@@ -1,0 +1,48 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.tiering.claim;
+
+import io.headrace.tiering.SyncChunkClient;
+import java.util.Locale;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * One renewal of a claim, stored as an empty chunk.
+ *
+ * @param name a generation of 12 digits, a hyphen and a unique suffix, so that tokens sort by age
+ */
+public record ClaimToken(String name) implements Comparable<ClaimToken> {
+    private static final int DIGITS = 12;
+    private static final Pattern NAME = Pattern.compile("\\d{" + DIGITS + "}-.+");
+
+    /** Creates a token that no other process will create. */
+    public static ClaimToken create(long generation) {
+        return new ClaimToken(String.format(Locale.ROOT, "%012d-%s", generation, UUID.randomUUID()));
+    }
+
+    /** The directory of a storage that holds the tokens shared with a peer. */
+    static String directory(String peer) {
+        return "tokens/" + peer + "/";
+    }
+
+    /** Lists the tokens that a storage shares with a peer, ignoring unrelated files. Blocks. */
+    public static NavigableSet<ClaimToken> list(SyncChunkClient storage, String peer) {
+        return storage.list(directory(peer)).stream()
+                .filter(NAME.asMatchPredicate())
+                .map(ClaimToken::new)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Increases with each renewal, starting at 1. */
+    public long generation() {
+        return Long.parseLong(name.substring(0, DIGITS));
+    }
+
+    @Override
+    public int compareTo(ClaimToken other) {
+        return name.compareTo(other.name);
+    }
+}

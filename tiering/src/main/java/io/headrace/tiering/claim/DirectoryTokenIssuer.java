@@ -1,0 +1,75 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.tiering.claim;
+
+import io.headrace.tiering.ChunkStorage;
+import io.headrace.tiering.SyncChunkClient;
+import java.util.NavigableSet;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/** Records tokens as empty files in a directory that one process uses at a time. */
+public final class DirectoryTokenIssuer implements TokenIssuer {
+    private final SyncChunkClient directory;
+    private final SyncChunkClient claimed;
+    private final Supplier<String> owner;
+    private final UnaryOperator<String> conflictMessage;
+
+    /**
+     * Creates an issuer without accessing either storage.
+     *
+     * @param directory is backed up and restored together with the metadata
+     * @param conflictMessage receives the name of the missing token file, relative to {@code directory}
+     */
+    public DirectoryTokenIssuer(
+            ChunkStorage directory,
+            ChunkStorage claimed,
+            Supplier<String> owner,
+            UnaryOperator<String> conflictMessage) {
+        this.directory = new SyncChunkClient(directory);
+        this.claimed = new SyncChunkClient(claimed);
+        this.owner = owner;
+        this.conflictMessage = conflictMessage;
+    }
+
+    @Override
+    public String owner() {
+        return owner.get();
+    }
+
+    @Override
+    public boolean isShared() {
+        return false;
+    }
+
+    @Override
+    public boolean hasIssued(ClaimToken token) {
+        return issued().contains(token);
+    }
+
+    @Override
+    public ClaimToken issue() {
+        NavigableSet<ClaimToken> issued = issued();
+        ClaimToken token =
+                ClaimToken.create(issued.isEmpty() ? 1 : issued.last().generation() + 1);
+        directory.put(file(token), "");
+        return token;
+    }
+
+    @Override
+    public void retireBefore(ClaimToken token) {
+        issued().headSet(token).forEach(older -> directory.delete(file(older)));
+    }
+
+    @Override
+    public String describeConflict(ClaimToken token) {
+        return conflictMessage.apply(file(token));
+    }
+
+    private NavigableSet<ClaimToken> issued() {
+        return ClaimToken.list(directory, claimed.identity());
+    }
+
+    private String file(ClaimToken token) {
+        return ClaimToken.directory(claimed.identity()) + token.name();
+    }
+}

@@ -1,0 +1,109 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.tiering.claim;
+
+import io.headrace.tiering.Callback;
+import io.headrace.tiering.CallbackExecutor;
+import io.headrace.tiering.ChunkPage;
+import io.headrace.tiering.ChunkSlice;
+import io.headrace.tiering.ChunkStorage;
+import io.headrace.tiering.ChunkWriter;
+import io.headrace.tiering.Done;
+import io.headrace.tiering.StorageException;
+import io.headrace.tiering.StorageTraits;
+import io.netty.buffer.ByteBuf;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A view of a storage that rejects changes with REFUSED unless its user owns the storage. Closing the view closes the storage. */
+public class GuardedStorage implements ChunkStorage {
+    private final ChunkStorage storage;
+    private final Supplier<Optional<String>> rejection;
+
+    /** @param rejection the reason why changes are currently rejected, if they are */
+    GuardedStorage(ChunkStorage storage, Supplier<Optional<String>> rejection) {
+        this.storage = storage;
+        this.rejection = rejection;
+    }
+
+    /** Returns a view that never creates, changes or deletes a chunk. */
+    public static ChunkStorage readOnly(ChunkStorage storage) {
+        return new GuardedStorage(storage, () -> Optional.of("the storage was opened read-only"));
+    }
+
+    private boolean permitsChange(CallbackExecutor executor, Callback<?> callback) {
+        Optional<String> reason = rejection.get();
+        reason.ifPresent(text ->
+                executor.execute(() -> callback.failed(new StorageException(StorageException.Kind.REFUSED, text))));
+        return reason.isEmpty();
+    }
+
+    @Override
+    public StorageTraits traits() {
+        return storage.traits();
+    }
+
+    @Override
+    public void identity(CallbackExecutor executor, Callback<String> callback) {
+        storage.identity(executor, callback);
+    }
+
+    @Override
+    public void put(String chunk, ByteBuf bytes, CallbackExecutor executor, Callback<Done> callback) {
+        if (permitsChange(executor, callback)) {
+            storage.put(chunk, bytes, executor, callback);
+        } else {
+            bytes.release();
+        }
+    }
+
+    @Override
+    public void create(String chunk, CallbackExecutor executor, Callback<ChunkWriter> callback) {
+        if (permitsChange(executor, callback)) {
+            storage.create(chunk, executor, callback);
+        }
+    }
+
+    @Override
+    public void read(String chunk, long offset, ByteBuf into, CallbackExecutor executor, Callback<ByteBuf> callback) {
+        storage.read(chunk, offset, into, executor, callback);
+    }
+
+    @Override
+    public void length(String chunk, CallbackExecutor executor, Callback<Long> callback) {
+        storage.length(chunk, executor, callback);
+    }
+
+    @Override
+    public void seal(String chunk, CallbackExecutor executor, Callback<Long> callback) {
+        if (permitsChange(executor, callback)) {
+            storage.seal(chunk, executor, callback);
+        }
+    }
+
+    @Override
+    public void delete(String chunk, CallbackExecutor executor, Callback<Done> callback) {
+        if (permitsChange(executor, callback)) {
+            storage.delete(chunk, executor, callback);
+        }
+    }
+
+    @Override
+    public void list(
+            String prefix, @Nullable String from, int limit, CallbackExecutor executor, Callback<ChunkPage> callback) {
+        storage.list(prefix, from, limit, executor, callback);
+    }
+
+    @Override
+    public void merge(String target, List<ChunkSlice> sources, CallbackExecutor executor, Callback<Long> callback) {
+        if (permitsChange(executor, callback)) {
+            storage.merge(target, sources, executor, callback);
+        }
+    }
+
+    @Override
+    public void close() {
+        storage.close();
+    }
+}

@@ -1,0 +1,242 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.tiering.claim;
+
+import io.headrace.tiering.Callback;
+import io.headrace.tiering.CallbackExecutor;
+import io.headrace.tiering.ChunkStorage;
+import io.headrace.tiering.Done;
+import io.headrace.tiering.StorageException;
+import io.headrace.tiering.SyncChunkClient;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Proves that metadata is at least as new as the storage that it refers to. Without that proof, garbage collection would delete chunks
+ * that only a newer copy of the metadata knows.
+ *
+ * <p>A renewal records a new token in the metadata first and in the storage second. Current metadata therefore knows the newest token in
+ * the storage, even after a crash, and an older copy does not. Each renewal is preceded by that check, so an older copy never catches up.
+ * The claim is renewed at start-up, periodically, at shutdown and, in a cluster, whenever a partition opens.
+ *
+ * <p>Thread-safe.
+ */
+public final class StorageClaim implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(StorageClaim.class);
+
+    /** The default time between renewals. After a crash, a copy of the metadata that is younger than this may go undetected. */
+    public static final Duration PERIOD = Duration.ofSeconds(15);
+
+    private static final long CLOSE_MILLIS = 1_000;
+
+    private final SyncChunkClient storage;
+    private final TokenIssuer issuer;
+    private final Consumer<String> onLoss;
+    private final ScheduledExecutorService renewals = thread("storage-claim-renewal");
+
+    /** Separate in a cluster, so that failover does not wait for a storage that blocks writes. */
+    private final ScheduledExecutorService checks;
+
+    /** Callers of {@code identity}, at most two per opening partition. One check serves all of them. */
+    private final BlockingQueue<Callback<Done>> waiting = new LinkedBlockingQueue<>();
+
+    private final AtomicBoolean renewalQueued = new AtomicBoolean();
+    private volatile boolean held;
+    private volatile Optional<String> conflict = Optional.empty();
+    private volatile Optional<String> failure = Optional.empty();
+
+    /**
+     * Creates a claim that is not held yet. The first request for the identity of a {@linkplain #guard guarded} storage acquires it.
+     *
+     * @param storage holds the tokens; the caller closes it after the claim
+     * @param onLoss receives the reason if a conflict is found after start-up
+     */
+    public StorageClaim(ChunkStorage storage, TokenIssuer issuer, Duration period, Consumer<String> onLoss) {
+        this.storage = new SyncChunkClient(storage);
+        this.issuer = issuer;
+        this.onLoss = onLoss;
+        this.checks = issuer.isShared() ? thread("storage-claim-check") : renewals;
+        var unused = renewals.scheduleWithFixedDelay(
+                this::renewInBackground, period.toMillis(), period.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private static ScheduledExecutorService thread(String name) {
+        return Executors.newSingleThreadScheduledExecutor(task -> {
+            Thread thread = new Thread(task, name);
+            thread.setDaemon(true);
+            return thread;
+        });
+    }
+
+    /**
+     * Returns a view that accepts changes only while this claim is held. Its {@code identity}, which each new owner of a partition requests
+     * first, fails with BAD_REQUEST on a conflict.
+     */
+    public ChunkStorage guard(ChunkStorage guarded) {
+        return new GuardedStorage(
+                guarded,
+                () -> conflict.isPresent() || held
+                        ? conflict
+                        : Optional.of("ownership of the storage is not verified yet")) {
+            @Override
+            public void identity(CallbackExecutor executor, Callback<String> callback) {
+                waiting.add(Callback.of(
+                        done -> super.identity(executor, callback),
+                        cause -> executor.execute(() -> callback.failed(cause))));
+                try {
+                    checks.execute(StorageClaim.this::serveWaiting);
+                } catch (RejectedExecutionException closed) {
+                    takeWaiting()
+                            .forEach(caller -> caller.failed(
+                                    new StorageException(StorageException.Kind.UNAVAILABLE, "the storage is closed")));
+                }
+            }
+        };
+    }
+
+    /** The reason why this metadata must not use the storage, if one was found. A conflict is permanent. */
+    public Optional<String> conflict() {
+        return conflict;
+    }
+
+    /** The error of the last renewal, if it failed. This reveals a storage outage even while no data is written. */
+    public Optional<String> failure() {
+        return failure;
+    }
+
+    private List<Callback<Done>> takeWaiting() {
+        List<Callback<Done>> callers = new ArrayList<>();
+        waiting.drainTo(callers);
+        return callers;
+    }
+
+    private void serveWaiting() {
+        List<Callback<Done>> callers = takeWaiting();
+        if (callers.isEmpty()) {
+            return;
+        }
+        try {
+            acquire();
+        } catch (StorageException e) {
+            callers.forEach(caller -> caller.failed(e));
+            if (held) {
+                conflict.ifPresent(onLoss);
+            }
+            return;
+        }
+        callers.forEach(caller -> caller.done(Done.DONE));
+    }
+
+    private void acquire() {
+        if (issuer.isShared()) {
+            // Shared metadata can be replaced while this process runs, so it is checked every time.
+            verify();
+            held = true;
+            renewSoon();
+        } else if (!held || conflict.isPresent()) {
+            try {
+                renew();
+            } catch (StorageException e) {
+                if (e.kind() != StorageException.Kind.FULL) {
+                    throw e;
+                }
+                // Only deletions free space, so a full storage is used without a new token.
+                verify();
+            }
+            held = true;
+        }
+    }
+
+    private void renewSoon() {
+        if (renewalQueued.compareAndSet(false, true)) {
+            try {
+                renewals.execute(this::renewInBackground);
+            } catch (RejectedExecutionException e) {
+                LOG.debug("The claim is closed", e);
+            }
+        }
+    }
+
+    private void renewInBackground() {
+        renewalQueued.set(false);
+        try {
+            renew();
+            failure = Optional.empty();
+        } catch (StorageException e) {
+            failure = Optional.ofNullable(e.getMessage());
+            LOG.debug("Failed to renew the storage claim", e);
+        }
+        if (!renewals.isShutdown()) {
+            conflict.ifPresent(onLoss);
+        }
+    }
+
+    /** Checks the newest token only: an older one may have arrived late, from a request that timed out. Returns all tokens. */
+    private NavigableSet<ClaimToken> verify() {
+        throwIfConflict();
+        NavigableSet<ClaimToken> stored = ClaimToken.list(storage, issuer.owner());
+        if (!stored.isEmpty() && !issuer.hasIssued(stored.last())) {
+            conflict = Optional.of(issuer.describeConflict(stored.last()));
+            throwIfConflict();
+        }
+        return stored;
+    }
+
+    private void throwIfConflict() {
+        conflict.ifPresent(reason -> {
+            throw new StorageException(StorageException.Kind.BAD_REQUEST, reason);
+        });
+    }
+
+    private void renew() {
+        NavigableSet<ClaimToken> previous = verify();
+        String directory = ClaimToken.directory(issuer.owner());
+        ClaimToken token = issuer.issue();
+        storage.put(directory + token.name(), "");
+        // Two copies may have passed the check together: at least one of them now sees the other's token.
+        NavigableSet<ClaimToken> stored = ClaimToken.list(storage, issuer.owner());
+        for (ClaimToken added : previous.isEmpty() ? stored : stored.tailSet(previous.last(), false)) {
+            if (!added.equals(token) && !issuer.hasIssued(added)) {
+                conflict = Optional.of(issuer.describeConflict(added));
+                // If this token stayed, the other copy might be rejected as well.
+                storage.delete(directory + token.name());
+                throwIfConflict();
+            }
+        }
+        try {
+            previous.headSet(token).forEach(older -> storage.delete(directory + older.name()));
+            issuer.retireBefore(token);
+        } catch (StorageException e) {
+            LOG.debug("Old tokens remain until the next renewal", e);
+        }
+    }
+
+    /** Renews the claim once more, to outdate copies taken while this process ran. Blocks for up to a second. */
+    @Override
+    public void close() {
+        if (held) {
+            renewSoon();
+        }
+        checks.shutdown();
+        renewals.shutdown();
+        try {
+            if (!renewals.awaitTermination(CLOSE_MILLIS, TimeUnit.MILLISECONDS)) {
+                LOG.debug("The last renewal of the storage claim timed out");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
