@@ -99,6 +99,13 @@ groups:
           severity: warning
         annotations:
           summary: 'A partition cannot store checkpoints, so its log grows: check long-term storage and the disk of the node'
+      - alert: HeadraceCheckpointCorrupt
+        expr: 'headrace_problems{kind="checkpoint_corrupt"} > 0'
+        for: 0m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Both copies of a checkpoint file are corrupt or missing: keep the node running until it has stored new checkpoints, and check the storage'
       - alert: HeadraceDiskFailing
         expr: 'headrace_problems{kind="disk_failing"} > 0'
         for: 1m

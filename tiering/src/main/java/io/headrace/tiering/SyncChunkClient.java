@@ -8,7 +8,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 
 /**
@@ -79,9 +79,13 @@ public final class SyncChunkClient {
         CompletableFuture<T> response = new CompletableFuture<>();
         request.accept(Callback.of(response::complete, response::completeExceptionally));
         try {
-            return response.join();
-        } catch (CompletionException e) {
-            throw e.getCause() instanceof StorageException failure ? failure : e;
+            return response.get();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StorageException(
+                    StorageException.Kind.UNAVAILABLE, "interrupted while waiting for the storage", e);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof StorageException failure ? failure : new IllegalStateException(e);
         }
     }
 }

@@ -57,6 +57,11 @@ public interface PartitionCheckpoints {
      */
     void published(List<Checkpoint> kept, List<Checkpoint> dropped);
 
+    /** Whether a published checkpoint is known to be beyond repair. The owner then takes new ones until it has been replaced. */
+    default boolean isCorrupt() {
+        return false;
+    }
+
     /** Releases everything, because the owner is gone. No callback is called afterwards. */
     void close();
 }

@@ -149,6 +149,7 @@ final class Checkpointer {
 
     private boolean isDue() {
         return policy.isDue()
+                || store.isCorrupt()
                 || (rows != null && rows.isDue())
                 || (policy.isQuiet() && policy.isTruncationWorthIt(CheckpointRun.oldestFrame(machine, committed)));
     }

@@ -4,29 +4,32 @@ package io.headrace.persistence.rocksdb;
 import io.headrace.engine.log.LogException;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
-import io.headrace.tiering.ChunkInfo;
-import io.headrace.tiering.ChunkPage;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkWriter;
 import io.headrace.tiering.Done;
 import io.headrace.tiering.StorageException;
+import io.headrace.tiering.SyncChunkClient;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Stores and loads the files of checkpoints as chunks. Methods block, each for no longer than the storage's deadlines,
+ * Stores and loads the files of checkpoints as chunks, in two copies each. Methods block, each for no longer than the storage's deadlines,
  * and fail with {@link LogException}: CORRUPT if a chunk is damaged or missing for certain, LOCAL if a file of this
  * machine cannot be read or written, else UNAVAILABLE.
  */
@@ -35,7 +38,7 @@ final class CheckpointChunks {
     static final int PIECE_BYTES = 20 << 20;
 
     private static final CallbackExecutor AT_ONCE = Runnable::run;
-    private static final int PAGE = 1000;
+    private static final Logger LOG = LoggerFactory.getLogger(CheckpointChunks.class);
 
     private final ChunkStorage storage;
 
@@ -77,6 +80,72 @@ final class CheckpointChunks {
     }
 
     private StoredFile store(String name, String chunk, long length, Source source) {
+        StoredFile file = storeOnce(name, chunk, length, source);
+        if (!storeOnce(name, file.copy().chunk(), length, source).equals(file.copy())) {
+            throw new LogException(LogException.Kind.LOCAL, "two reads of " + name + " returned different bytes");
+        }
+        return file;
+    }
+
+    /** Replaces a corrupt or missing copy of a file with the intact one. */
+    void repair(StoredFile corrupt, StoredFile intact) {
+        delete(corrupt.chunk());
+        StoredFile written = storeOnce(
+                corrupt.name(),
+                corrupt.chunk(),
+                intact.length(),
+                (offset, length) -> length == 0 ? Unpooled.EMPTY_BUFFER : piece(intact.chunk(), offset, length));
+        if (!written.equals(corrupt)) {
+            throw damaged(intact.chunk(), "it changed while it was copied");
+        }
+    }
+
+    /**
+     * Reads one copy of a file and compares its length and checksum.
+     *
+     * @param bytesRead called after each read
+     */
+    boolean isIntact(StoredFile file, LongConsumer bytesRead) {
+        CRC32C crc = new CRC32C();
+        try {
+            if (!isThere(file)) {
+                return false;
+            }
+            pieces(file.chunk(), file.length(), piece -> {
+                update(crc, piece);
+                bytesRead.accept(piece.readableBytes());
+            });
+        } catch (LogException e) {
+            throwUnlessCorrupt(e);
+            return false;
+        }
+        return (int) crc.getValue() == file.crc();
+    }
+
+    /** Applies a read to a chunk and, if that is corrupt or missing, to its copy. */
+    static <T> T fromEitherCopy(String chunk, Function<String, T> read) {
+        try {
+            return read.apply(chunk);
+        } catch (LogException first) {
+            throwUnlessCorrupt(first);
+            LOG.warn("Reading the second copy: {}", first.getMessage());
+            try {
+                return read.apply(chunk + StoredFile.COPY_SUFFIX);
+            } catch (LogException second) {
+                throwUnlessCorrupt(second);
+                throw new LogException(
+                        LogException.Kind.CORRUPT, first.getMessage() + "; its copy is unusable too", second);
+            }
+        }
+    }
+
+    private static void throwUnlessCorrupt(LogException e) {
+        if (e.kind() != LogException.Kind.CORRUPT) {
+            throw e;
+        }
+    }
+
+    private StoredFile storeOnce(String name, String chunk, long length, Source source) {
         CRC32C crc = new CRC32C();
         try {
             if (length <= PIECE_BYTES) {
@@ -114,10 +183,8 @@ final class CheckpointChunks {
                     await(file.chunk(), (Callback<Long> callback) -> storage.length(file.chunk(), AT_ONCE, callback));
             return length == file.length();
         } catch (LogException e) {
-            if (e.kind() == LogException.Kind.CORRUPT) {
-                return false;
-            }
-            throw e;
+            throwUnlessCorrupt(e);
+            return false;
         }
     }
 
@@ -132,13 +199,15 @@ final class CheckpointChunks {
 
     /** Reads what was stored and checks it; the receiver releases it. */
     ByteBuf load(StoredFile file) {
-        CRC32C crc = new CRC32C();
-        ByteBuf bytes = load(file.chunk(), file.length(), crc);
-        if ((int) crc.getValue() != file.crc()) {
-            bytes.release();
-            throw damaged(file.chunk(), "its checksum does not match");
-        }
-        return bytes;
+        return fromEitherCopy(file.chunk(), chunk -> {
+            CRC32C crc = new CRC32C();
+            ByteBuf bytes = load(chunk, file.length(), crc);
+            if ((int) crc.getValue() != file.crc()) {
+                bytes.release();
+                throw damaged(chunk, "its checksum does not match");
+            }
+            return bytes;
+        });
     }
 
     private ByteBuf load(String chunk, long length, @Nullable CRC32C crc) {
@@ -153,8 +222,7 @@ final class CheckpointChunks {
             });
             complete = true;
             return all;
-        } catch (IOException e) {
-            throw new IllegalStateException("memory cannot be written to", e);
+
         } finally {
             if (!complete) {
                 all.release();
@@ -164,9 +232,14 @@ final class CheckpointChunks {
 
     /** Reads what was stored into a new file, and checks it. */
     void load(StoredFile file, Path target) {
+        fromEitherCopy(file.chunk(), chunk -> download(chunk, file, target));
+    }
+
+    private Path download(String chunk, StoredFile file, Path target) {
         CRC32C crc = new CRC32C();
-        try (FileChannel channel = FileChannel.open(target, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            pieces(file.chunk(), file.length(), piece -> {
+        try (FileChannel channel = FileChannel.open(
+                target, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
+            pieces(chunk, file.length(), piece -> {
                 update(crc, piece);
                 while (piece.isReadable()) {
                     piece.readBytes(channel, piece.readableBytes());
@@ -176,21 +249,23 @@ final class CheckpointChunks {
             throw new LogException(LogException.Kind.LOCAL, target + " cannot be written: " + e, e);
         }
         if ((int) crc.getValue() != file.crc()) {
-            throw damaged(file.chunk(), "its checksum does not match");
+            throw damaged(chunk, "its checksum does not match");
         }
+        return target;
     }
 
-    private interface Sink {
-        void take(ByteBuf piece) throws IOException;
+    private interface Sink<E extends Exception> {
+        void take(ByteBuf piece) throws E;
     }
 
-    private void pieces(String chunk, long length, Sink sink) throws IOException {
+    private ByteBuf piece(String chunk, long offset, int length) {
+        ByteBuf into = PooledByteBufAllocator.DEFAULT.directBuffer(length, length);
+        return await(chunk, callback -> storage.read(chunk, offset, into, AT_ONCE, callback));
+    }
+
+    private <E extends Exception> void pieces(String chunk, long length, Sink<E> sink) throws E {
         for (long offset = 0; offset < length; offset += PIECE_BYTES) {
-            long at = offset;
-            int size = (int) Math.min(PIECE_BYTES, length - at);
-            ByteBuf into = PooledByteBufAllocator.DEFAULT.directBuffer(size, size);
-            ByteBuf piece =
-                    await(chunk, (Callback<ByteBuf> callback) -> storage.read(chunk, at, into, AT_ONCE, callback));
+            ByteBuf piece = piece(chunk, offset, (int) Math.min(PIECE_BYTES, length - offset));
             try {
                 sink.take(piece);
             } finally {
@@ -205,15 +280,12 @@ final class CheckpointChunks {
 
     /** Names of all chunks that begin with {@code prefix}, which ends with a slash. */
     List<String> list(String prefix) {
-        List<String> names = new ArrayList<>();
-        String from = null;
-        do {
-            String at = from;
-            ChunkPage page = await(prefix, callback -> storage.list(prefix, at, PAGE, AT_ONCE, callback));
-            page.chunks().stream().map(ChunkInfo::chunk).forEach(names::add);
-            from = page.next();
-        } while (from != null);
-        return names;
+        try {
+            return new SyncChunkClient(storage)
+                    .list(prefix).stream().map(prefix::concat).toList();
+        } catch (StorageException e) {
+            throw failure(prefix, e);
+        }
     }
 
     static LogException damaged(String chunk, String what) {
@@ -232,6 +304,13 @@ final class CheckpointChunks {
             }
         }
         return (int) crc.getValue();
+    }
+
+    /** Describes bytes that are stored in a chunk. */
+    static StoredFile describe(String chunk, ByteBuf bytes) {
+        CRC32C crc = new CRC32C();
+        update(crc, bytes);
+        return new StoredFile("", chunk, bytes.readableBytes(), (int) crc.getValue());
     }
 
     private static void update(CRC32C crc, ByteBuf bytes) {
@@ -274,8 +353,9 @@ final class CheckpointChunks {
     private static LogException failure(String chunk, @Nullable Throwable cause) {
         if (cause instanceof StorageException failure) {
             return switch (failure.kind()) {
-                case NOT_FOUND, INVALID_OFFSET, CORRUPT -> damaged(chunk, failure.toString());
-                default -> new LogException(LogException.Kind.UNAVAILABLE, chunk + ": " + failure, failure);
+                case NOT_FOUND, INVALID_OFFSET, CORRUPT -> damaged(chunk, String.valueOf(failure.getMessage()));
+                default ->
+                    new LogException(LogException.Kind.UNAVAILABLE, chunk + ": " + failure.getMessage(), failure);
             };
         }
         throw new IllegalStateException("the request for " + chunk + " failed unexpectedly", cause);

@@ -31,6 +31,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * chunk      checkpoints/ partition / epoch - number . kind, which is sst, snapshot or manifest
+ * copy       the name of the chunk, then .copy
  * location   identity of the storage : chunk of the manifest
  * </pre>
  *
@@ -39,7 +40,7 @@ import org.slf4j.LoggerFactory;
 final class CheckpointUploads {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointUploads.class);
     private static final String TABLE = ".sst";
-    private static final Pattern NUMBERED = Pattern.compile("(\\d{1,18})-\\d{1,18}\\.[a-z]+");
+    private static final Pattern NUMBERED = Pattern.compile("(\\d{1,18})-\\d{1,18}\\.[a-z.]+");
     private static final Pattern OTHER_FILE = Pattern.compile("CURRENT|MANIFEST-\\d+");
 
     private final CheckpointChunks chunks;
@@ -50,8 +51,8 @@ final class CheckpointUploads {
     /** Table files of the database that are stored already, by name. */
     private final Map<String, StoredFile> tables = new HashMap<>();
 
-    /** Checkpoints that this owner has restored or stored, by location. */
-    private final Map<String, Manifest> known = new HashMap<>();
+    /** Checkpoints that this owner has restored or stored. */
+    private final Map<Checkpoint, Manifest> known = new HashMap<>();
 
     /** Chunks that may exist and that this owner may delete; those that it failed to delete come last. */
     private final Set<String> disposable = new LinkedHashSet<>();
@@ -91,6 +92,10 @@ final class CheckpointUploads {
                     checkpoint + " is in the storage " + other + ", not in " + identity()
                             + ", which is configured: is it another directory or bucket?");
         }
+        return CheckpointChunks.fromEitherCopy(chunk, copy -> load(copy, checkpoint));
+    }
+
+    private Manifest load(String chunk, Checkpoint checkpoint) {
         ByteBuf bytes = chunks.load(chunk);
         try {
             Manifest manifest = Manifest.decode(bytes);
@@ -115,9 +120,11 @@ final class CheckpointUploads {
         return location.substring(colon + 1);
     }
 
-    /** Table files of a checkpoint whose chunks exist, so that they need not be stored again. */
+    /** Table files of a checkpoint of which both copies exist, so that they need not be stored again. */
     List<StoredFile> present(Manifest manifest) {
-        return manifest.tables().stream().filter(chunks::isThere).toList();
+        return manifest.tables().stream()
+                .filter(table -> chunks.isThere(table) && chunks.isThere(table.copy()))
+                .toList();
     }
 
     /**
@@ -126,7 +133,7 @@ final class CheckpointUploads {
      * @param present those of its table files that need not be stored again
      */
     void restored(Checkpoint checkpoint, Manifest manifest, List<StoredFile> present) {
-        known.put(checkpoint.location(), manifest);
+        known.put(checkpoint, manifest);
         present.forEach(table -> tables.put(table.name(), table));
     }
 
@@ -159,7 +166,7 @@ final class CheckpointUploads {
         String chunk = newChunk("manifest");
         chunks.store(chunk, manifest.encode());
         Checkpoint checkpoint = new Checkpoint(storage + ":" + chunk, frame);
-        known.put(checkpoint.location(), manifest);
+        known.put(checkpoint, manifest);
         tables.keySet().retainAll(present.keySet());
         return checkpoint;
     }
@@ -190,23 +197,35 @@ final class CheckpointUploads {
     private String newChunk(String kind) {
         String chunk = prefix + epoch + "-" + ++number + "." + kind;
         disposable.add(chunk);
+        disposable.add(chunk + StoredFile.COPY_SUFFIX);
         return chunk;
+    }
+
+    /** The first copies of all files that this owner depends on. */
+    Set<StoredFile> neededFiles() {
+        // A table file that is stored but belongs to no checkpoint yet will be part of the next one.
+        Set<StoredFile> files = new LinkedHashSet<>(tables.values());
+        known.forEach((checkpoint, manifest) -> {
+            files.add(CheckpointChunks.describe(manifest(checkpoint), manifest.encode()));
+            files.add(manifest.snapshot());
+            files.addAll(manifest.tables());
+        });
+        return files;
+    }
+
+    /** Stops reusing a file that has no intact copy. The next checkpoint uploads it again from the local database. */
+    void discard(StoredFile file) {
+        tables.values().remove(file);
     }
 
     /** Deletes all chunks that belong to none of the checkpoints which the descriptor names now. */
     void published(List<Checkpoint> kept) {
+        known.keySet().retainAll(kept);
         Set<String> needed = new HashSet<>();
-        for (Checkpoint checkpoint : kept) {
-            Manifest manifest = known.get(checkpoint.location());
-            if (manifest != null) {
-                needed.add(manifest(checkpoint));
-                needed.add(manifest.snapshot().chunk());
-                manifest.tables().forEach(table -> needed.add(table.chunk()));
-            }
+        for (StoredFile file : neededFiles()) {
+            needed.add(file.chunk());
+            needed.add(file.copy().chunk());
         }
-        known.keySet().retainAll(kept.stream().map(Checkpoint::location).toList());
-        // A table file that is stored but belongs to no checkpoint yet will be part of the next one.
-        tables.values().forEach(table -> needed.add(table.chunk()));
         try {
             if (!listed) {
                 chunks.list(prefix).stream().filter(this::isOfFormerOwner).forEach(disposable::add);

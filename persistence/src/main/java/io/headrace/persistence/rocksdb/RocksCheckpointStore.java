@@ -2,16 +2,22 @@
 package io.headrace.persistence.rocksdb;
 
 import io.headrace.engine.log.CheckpointStore;
+import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.PartitionCheckpoints;
 import io.headrace.engine.partition.Loop;
 import io.headrace.tiering.ChunkStorage;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,6 +29,7 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
     private final Path directory;
     private final CheckpointChunks chunks;
     private final RocksMemory memory;
+    private final Map<String, CheckpointVerifier> verifiers = new ConcurrentHashMap<>();
     private final ExecutorService readers;
     private final ExecutorService restores = threads("rows-restores", 2);
     private final ExecutorService changes = threads("rows-changes", 2);
@@ -78,6 +85,32 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
                 new SerialQueue(restores),
                 new SerialQueue(changes),
                 new SerialQueue(moves));
+    }
+
+    /**
+     * Reads both copies of each checkpoint file of an open partition, and repairs a corrupt or missing copy from the other. Blocks.
+     *
+     * @param bytesRead called on this thread after each read; it may sleep to limit the rate
+     * @throws LogException UNAVAILABLE if the partition is not open here or the storage fails
+     */
+    public CheckpointVerification verify(String partition, LongConsumer bytesRead) {
+        CheckpointVerifier verifier = verifiers.get(partition);
+        if (verifier == null) {
+            throw new LogException(
+                    LogException.Kind.UNAVAILABLE, "partition " + partition + " is not open on this node");
+        }
+        return verifier.verify(bytesRead);
+    }
+
+    /** By open partition, the checkpoint files that have no intact copy and have not been replaced yet. Thread-safe. */
+    public Map<String, List<String>> lostFiles() {
+        Map<String, List<String>> lost = new TreeMap<>();
+        verifiers.forEach((partition, verifier) -> lost.put(partition, verifier.lostFiles()));
+        return lost;
+    }
+
+    Map<String, CheckpointVerifier> verifiers() {
+        return verifiers;
     }
 
     Path directory() {

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
@@ -36,6 +37,8 @@ final class RocksPartition implements PartitionCheckpoints {
     private final SerialQueue moves;
     private final LocalDirectory directory;
     private final CheckpointUploads uploads;
+    private final CheckpointVerifier verifier;
+    private final Map<String, CheckpointVerifier> verifiers;
     private volatile boolean closed;
 
     /** The damage that was found in a file of the database; null if none was. Only another database gets rid of it. */
@@ -67,6 +70,8 @@ final class RocksPartition implements PartitionCheckpoints {
         this.moves = moves;
         this.directory = new LocalDirectory(store.directory().resolve(partition), epoch);
         this.uploads = new CheckpointUploads(chunks, partition, epoch, () -> closed);
+        this.verifier = new CheckpointVerifier(chunks, uploads, moves, () -> closed);
+        this.verifiers = store.verifiers();
     }
 
     @Override
@@ -104,6 +109,7 @@ final class RocksPartition implements PartitionCheckpoints {
                 return;
             }
             base = rows == null ? StateBase.EMPTY : rows;
+            verifiers.put(partition, verifier);
             restored.done(snapshot);
         });
     }
@@ -275,13 +281,20 @@ final class RocksPartition implements PartitionCheckpoints {
         moves.execute(() -> {
             if (!closed) {
                 uploads.published(kept);
+                verifier.published();
             }
         });
     }
 
     @Override
+    public boolean isCorrupt() {
+        return verifier.hasLostFiles();
+    }
+
+    @Override
     public void close() {
         closed = true;
+        verifiers.remove(partition, verifier);
         if (base instanceof RocksBase rows) {
             rows.stop();
         }

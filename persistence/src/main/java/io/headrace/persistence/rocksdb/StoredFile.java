@@ -9,4 +9,11 @@ package io.headrace.persistence.rocksdb;
  * @param length in bytes
  * @param crc their CRC32C
  */
-record StoredFile(String name, String chunk, long length, int crc) {}
+record StoredFile(String name, String chunk, long length, int crc) {
+    /** Appended to the name of a chunk for its second copy. Checkpoints of version 0.1.0 have no copies. */
+    static final String COPY_SUFFIX = ".copy";
+
+    StoredFile copy() {
+        return new StoredFile(name, chunk + COPY_SUFFIX, length, crc);
+    }
+}

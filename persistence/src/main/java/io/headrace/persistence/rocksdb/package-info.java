@@ -21,7 +21,8 @@
  * is committed      of them needs; truncate the log by what the older one needs
  * </pre>
  *
- * <p>Table files of RocksDB never change, so each is stored once, as a chunk. Names of chunks carry the owner's epoch:
+ * <p>Table files of RocksDB never change, so checkpoints share them. Each file is therefore stored in two chunks, and
+ * {@code CheckpointVerifier} repairs one from the other. Names of chunks carry the owner's epoch:
  * an owner that does not know it was replaced cannot touch what its successor stores, and a listing finds what a crash
  * leaves behind.
  *

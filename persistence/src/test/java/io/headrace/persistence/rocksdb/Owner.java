@@ -43,8 +43,8 @@ final class Owner implements AutoCloseable {
             return true;
         }
     };
-    private final RocksCheckpointStore store;
-    private final PartitionCheckpoints checkpoints;
+    final RocksCheckpointStore store;
+    final PartitionCheckpoints checkpoints;
     final LayeredState state = new LayeredState();
 
     /** How many commands were executed again. */

@@ -319,6 +319,12 @@ class RocksCheckpointStoreTest {
             change(second, new Random(2), 300);
             checkpoint(second, 20);
         }
+        // As in a checkpoint of version 0.1.0, there are no second copies.
+        for (Path copy : chunkFiles()) {
+            if (copy.toString().endsWith(StoredFile.COPY_SUFFIX)) {
+                Files.delete(copy);
+            }
+        }
         long epoch = 3;
         for (Path file : chunkFiles()) {
             if (older.contains(file)) {
@@ -363,6 +369,7 @@ class RocksCheckpointStoreTest {
             checkpoint(first, 20);
         }
         Files.delete(stored.resolve(manifest(published.get(0))));
+        Files.delete(stored.resolve(manifest(published.get(0)) + StoredFile.COPY_SUFFIX));
         try (Owner second = owner(2)) {
             Checkpoint good = published.get(1);
             assertThat(second.recover(published)).isEqualTo("snapshot 10");
@@ -603,7 +610,7 @@ class RocksCheckpointStoreTest {
         }
         assertThat(chunkFiles().stream()
                         .map(CheckpointChunks::fileName)
-                        .filter(name -> name.startsWith("1-") && !name.endsWith(".sst")))
+                        .filter(name -> name.startsWith("1-") && !name.contains(".sst")))
                 .as(when)
                 .isEmpty();
         LocalDirectory.delete(local);

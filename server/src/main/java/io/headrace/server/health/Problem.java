@@ -27,6 +27,12 @@ public record Problem(Kind kind, String subject, String message) {
                 "A partition cannot store checkpoints, so its log grows",
                 "check long-term storage and the disk of the node"),
 
+        CHECKPOINT_CORRUPT(
+                true,
+                0,
+                "Both copies of a checkpoint file are corrupt or missing",
+                "keep the node running until it has stored new checkpoints, and check the storage"),
+
         // The log
         DISK_FAILING(true, 1, "The journal disk is full or does not respond", "free space on the disk, or repair it"),
 

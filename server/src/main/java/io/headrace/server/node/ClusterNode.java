@@ -158,6 +158,7 @@ public final class ClusterNode {
         vertx.setPeriodic(HOLD_MILLIS, id -> wire.holdAppends(tier2.holdsWriters(() -> false)));
         ClusterWatch watch = watch(vertx, self.node(), counts, all.state, registry);
         Health health = new Health(host, wire.counters(), Optional.empty(), tier2, Optional.of(watch));
+        health.watch(checkpoints);
         metrics.health(health);
         metrics.partitions(host);
         metrics.logs(logs::numbers);

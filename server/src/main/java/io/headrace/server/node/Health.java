@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
+import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.server.Version;
 import io.headrace.server.health.Problem;
 import io.headrace.server.storage.LocalJournal;
@@ -176,5 +177,16 @@ public final class Health {
                         .put("writersWait", isShort)
                         .put("unansweredSeconds", unansweredSeconds)));
         return new HealthServer.Report(healthy, details);
+    }
+
+    /** Reports checkpoint files that verification could not repair. */
+    void watch(RocksCheckpointStore checkpoints) {
+        addSource(() -> checkpoints.lostFiles().entrySet().stream()
+                .flatMap(lost -> lost.getValue().stream()
+                        .map(file -> new Problem(
+                                Problem.Kind.CHECKPOINT_CORRUPT,
+                                lost.getKey(),
+                                "both copies of " + file + " are corrupt or missing")))
+                .toList());
     }
 }

@@ -131,6 +131,7 @@ public final class Standalone {
         int controllerPort = control.port();
         Health health = new Health(host, node.counters(), Optional.of(journal), tier2, Optional.empty());
         NodeMetrics metrics = new NodeMetrics();
+        health.watch(checkpoints);
         metrics.health(health);
         metrics.partitions(host);
         metrics.logs(journal.logs()::numbers);

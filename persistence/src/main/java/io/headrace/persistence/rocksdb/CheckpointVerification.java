@@ -1,0 +1,19 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.persistence.rocksdb;
+
+import java.util.List;
+
+/**
+ * The result of verifying the stored checkpoints of one partition.
+ *
+ * @param files the number of files checked, each in both copies
+ * @param bytes the size of all copies
+ * @param repaired chunks that were corrupt or missing, and have been restored from their other copy
+ * @param lost chunks without an intact copy; the partition replaces them by taking new checkpoints
+ */
+public record CheckpointVerification(int files, long bytes, List<String> repaired, List<String> lost) {
+    public CheckpointVerification {
+        repaired = List.copyOf(repaired);
+        lost = List.copyOf(lost);
+    }
+}

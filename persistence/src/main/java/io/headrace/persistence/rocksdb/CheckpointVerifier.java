@@ -1,0 +1,127 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.persistence.rocksdb;
+
+import io.headrace.engine.log.LogException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Verifies and repairs the stored checkpoints of one owner. Files are read on the caller's thread, so a rate-limited pass does not delay
+ * checkpoints. Repairs run in the upload queue, so they cannot race with deletions.
+ */
+final class CheckpointVerifier {
+    private static final Logger LOG = LoggerFactory.getLogger(CheckpointVerifier.class);
+    private static final long POLL_MILLIS = 200;
+
+    private final CheckpointChunks chunks;
+    private final CheckpointUploads uploads;
+    private final SerialQueue uploadQueue;
+    private final BooleanSupplier closed;
+    private final Set<StoredFile> lost = ConcurrentHashMap.newKeySet();
+
+    CheckpointVerifier(
+            CheckpointChunks chunks, CheckpointUploads uploads, SerialQueue uploadQueue, BooleanSupplier closed) {
+        this.chunks = chunks;
+        this.uploads = uploads;
+        this.uploadQueue = uploadQueue;
+        this.closed = closed;
+    }
+
+    /** See {@link RocksCheckpointStore#verify}. */
+    CheckpointVerification verify(LongConsumer bytesRead) {
+        Set<StoredFile> files = inUploadQueue(uploads::neededFiles);
+        List<String> repaired = new ArrayList<>();
+        List<String> unrepaired = new ArrayList<>();
+        for (StoredFile file : files) {
+            boolean firstIntact = chunks.isIntact(file, bytesRead);
+            boolean copyIntact = chunks.isIntact(file.copy(), bytesRead);
+            if (!firstIntact && !copyIntact) {
+                if (ifStillNeeded(file, () -> markLost(file))) {
+                    unrepaired.add(file.chunk());
+                }
+            } else if (firstIntact != copyIntact) {
+                StoredFile corrupt = firstIntact ? file.copy() : file;
+                if (ifStillNeeded(file, () -> chunks.repair(corrupt, firstIntact ? file : file.copy()))) {
+                    LOG.warn(
+                            "Checkpoint file {} was corrupt or missing and has been restored from its other copy",
+                            corrupt.chunk());
+                    repaired.add(corrupt.chunk());
+                }
+            }
+        }
+        return new CheckpointVerification(
+                files.size(), 2 * files.stream().mapToLong(StoredFile::length).sum(), repaired, unrepaired);
+    }
+
+    private void markLost(StoredFile file) {
+        LOG.error("Both copies of checkpoint file {} are corrupt or missing; taking new checkpoints", file.chunk());
+        uploads.discard(file);
+        lost.add(file);
+    }
+
+    /** Chunks without an intact copy that a current checkpoint depends on. Thread-safe. */
+    List<String> lostFiles() {
+        return lost.stream().map(StoredFile::chunk).sorted().toList();
+    }
+
+    boolean hasLostFiles() {
+        return !lost.isEmpty();
+    }
+
+    /** Called in the upload queue when checkpoints have been replaced. */
+    void published() {
+        if (hasLostFiles()) {
+            lost.retainAll(uploads.neededFiles());
+        }
+    }
+
+    /** Returns false, without running the action, if the file became obsolete while it was read. */
+    private boolean ifStillNeeded(StoredFile file, Runnable action) {
+        return inUploadQueue(() -> {
+            boolean needed = uploads.neededFiles().contains(file);
+            if (needed) {
+                action.run();
+            }
+            return needed;
+        });
+    }
+
+    private <T> T inUploadQueue(Supplier<T> task) {
+        CompletableFuture<T> result = CompletableFuture.supplyAsync(
+                () -> {
+                    throwIfClosed();
+                    return task.get();
+                },
+                uploadQueue::execute);
+        while (true) {
+            try {
+                return result.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (TimeoutException e) {
+                // A closed store drops its queued tasks.
+                throwIfClosed();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new LogException(LogException.Kind.UNAVAILABLE, "verification was interrupted", e);
+            } catch (ExecutionException e) {
+                throw e.getCause() instanceof LogException failure ? failure : new IllegalStateException(e);
+            }
+        }
+    }
+
+    private void throwIfClosed() {
+        if (closed.getAsBoolean()) {
+            throw new LogException(LogException.Kind.UNAVAILABLE, "the partition was closed during verification");
+        }
+    }
+}
