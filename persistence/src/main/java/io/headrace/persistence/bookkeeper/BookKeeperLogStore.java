@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Phaser;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -69,11 +70,8 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         this.background = background;
         this.nodes = new DescriptorNodes(session, background, options.metadataMillis());
         this.ledgers = new Ledgers(client, options, background);
-        var unused = background.scheduleWithFixedDelay(
-                () -> open.forEach(BookKeeperPartitionLog::checkDeadline),
-                WATCHDOG_MILLIS,
-                WATCHDOG_MILLIS,
-                TimeUnit.MILLISECONDS);
+        var unused =
+                background.scheduleWithFixedDelay(this::tick, WATCHDOG_MILLIS, WATCHDOG_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /**
@@ -142,6 +140,17 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         return open.stream().map(BookKeeperPartitionLog::numbers).toList();
     }
 
+    private void tick() {
+        for (BookKeeperPartitionLog log : open) {
+            try {
+                log.tick();
+            } catch (RejectedExecutionException e) {
+                // An exception would cancel the timer for all logs.
+                LOG.debug("The loop of an open log has ended", e);
+            }
+        }
+    }
+
     /** The ZooKeeper session used for descriptors. */
     ZooKeeperSession session() {
         return session;
@@ -185,6 +194,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     }
 
     static ClientConfiguration configuration(LogOptions options) {
+        AddressLookupDriver.register();
         ClientConfiguration conf = new ClientConfiguration();
         conf.setMetadataServiceUri("zk+hierarchical://" + options.zooKeeper().replace(',', ';') + "/ledgers");
         conf.setZkTimeout(options.sessionMillis());

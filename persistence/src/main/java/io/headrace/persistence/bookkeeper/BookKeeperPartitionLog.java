@@ -43,14 +43,12 @@ final class BookKeeperPartitionLog implements PartitionLog {
     private final OwnedDescriptor owned;
     private final LedgerChain chain;
     private final LedgerReads reads;
+    private final OwnershipLease lease;
 
     // Appends.
     private final PendingAppends pending;
     private final AtomicBoolean progressing = new AtomicBoolean();
     private OpenLedger current;
-
-    /** Nano time at which the oldest pending append was submitted; 0 if none is pending. Read by the watchdog. */
-    private volatile long oldestPending;
 
     // Rolling over.
     private @Nullable LedgerHandle next;
@@ -75,6 +73,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
         this.current = new OpenLedger(fresh, nextFrame, this::progress);
         this.reads = new LedgerReads(context, chain, epoch());
         this.createAtBytes = rollBytes() / 2;
+        this.lease = new OwnershipLease(context, epoch(), this::leaseRenewed, () -> fail(fenced()));
     }
 
     @Override
@@ -108,7 +107,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
             progress();
             return;
         }
-        oldestPending = pending.oldestNanos();
+
         if (rolling) {
             held.add(bytes);
         } else {
@@ -171,17 +170,24 @@ final class BookKeeperPartitionLog implements PartitionLog {
         }
     }
 
-    /** Fails the log if its oldest append is overdue. Called periodically by the store's timer. */
-    void checkDeadline() {
-        long oldest = oldestPending;
-        if (oldest != 0 && isOverdue(oldest)) {
-            loop.execute(() -> {
-                long head = pending.oldestNanos();
-                if (!closed && failure == null && head != 0 && isOverdue(head)) {
-                    findCause("frame " + pending.firstFrame() + " of log " + name() + " was not acknowledged within "
-                            + context.options().appendMillis() + " ms");
-                }
-            });
+    /** Renews the lease, and fails the log if its oldest append is overdue. Called periodically by the store's timer. */
+    void tick() {
+        loop.execute(() -> {
+            if (closed || failure != null) {
+                return;
+            }
+            lease.renewIfDue();
+            long oldest = pending.oldestNanos();
+            if (oldest != 0 && isOverdue(oldest)) {
+                findCause("frame " + pending.firstFrame() + " of log " + name() + " was not acknowledged within "
+                        + context.options().appendMillis() + " ms");
+            }
+        });
+    }
+
+    private void leaseRenewed() {
+        if (!closed) {
+            complete();
         }
     }
 
@@ -214,12 +220,16 @@ final class BookKeeperPartitionLog implements PartitionLog {
             pending.fail(failure);
             return;
         }
+        if (!lease.isValid()) {
+            lease.renewIfDue();
+            return;
+        }
         int code = current.failure();
         pending.acknowledge(current.durableEnd());
         if (closed || failure != null) {
             return;
         }
-        oldestPending = pending.oldestNanos();
+
         if (code == BKException.Code.LedgerFencedException) {
             // A new owner raises the epoch before it fences. Copying the data of a lost bookie only fences.
             findCause("ledger " + current.handle().getId() + " of log " + name() + " was closed while it was written");
@@ -405,7 +415,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
     }
 
     private void letGo() {
-        oldestPending = 0;
+
         context.unregister(this);
         while (!held.isEmpty()) {
             held.remove().release();

@@ -277,6 +277,25 @@ class LogTakeOverTest {
         logs.read(logs.open(store), 1, 3);
     }
 
+    /** Only the epoch is raised, so the bookies acknowledge as if they had forgotten the fence. */
+    @Test
+    void ownerWithExpiredLeaseDoesNotAcknowledge() throws Exception {
+        int leaseMillis = 4_000;
+        try (LossyProxy zooKeeper = LossyProxy.to(ensemble.connectString());
+                BookKeeperLogStore cutOff = BookKeeperLogStore.connect(
+                        LogOptions.of(zooKeeper.address()).withSession(leaseMillis))) {
+            PartitionLog former = logs.open(cutOff);
+            logs.append(former, 1);
+            zooKeeper.shut();
+            long cutAt = System.nanoTime();
+            write(descriptor().withEpoch(former.epoch() + 1));
+            eventually(() -> System.nanoTime() - cutAt > TimeUnit.MILLISECONDS.toNanos(leaseMillis));
+            CompletableFuture<Done> append = logs.appending(former);
+            zooKeeper.open();
+            assertThat(succeeds(append)).isFalse();
+        }
+    }
+
     private void assertAppendFails(PartitionLog log, LogException.Kind kind) {
         assertThatThrownBy(() -> logs.append(log, 1))
                 .isInstanceOfSatisfying(LogException.class, failure -> assertThat(failure.kind())

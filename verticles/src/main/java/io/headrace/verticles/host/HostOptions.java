@@ -6,7 +6,7 @@ package io.headrace.verticles.host;
  *
  * @param tickMillis time between two ticks of a partition
  * @param firstBackOffMillis backoff before a failed partition is opened again; doubles with each failure in a row
- * @param maxBackOffMillis the longest backoff
+ * @param maxBackOffMillis the longest backoff, and how long a partition must serve before the backoff is reset
  * @param waitingCommands how many commands may wait for a partition that is recovering
  * @param waitingBytes how many bytes these may hold together
  */

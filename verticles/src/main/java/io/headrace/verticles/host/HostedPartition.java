@@ -7,6 +7,7 @@ import io.headrace.engine.partition.Partition;
 import io.headrace.engine.partition.PartitionListener;
 import io.headrace.engine.partition.ReplyTo;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
@@ -70,6 +71,9 @@ public final class HostedPartition<C, R> {
     private @Nullable Partition<C, R> partition;
     private final Backoff backoff;
 
+    /** A partition that fails sooner than this after its recovery does not reset the back-off. */
+    private final long stableNanos;
+
     HostedPartition(
             String name,
             VertxLoop loop,
@@ -81,6 +85,7 @@ public final class HostedPartition<C, R> {
         this.loop = loop;
         this.factory = factory;
         this.backoff = new Backoff(options.firstBackOffMillis(), options.maxBackOffMillis());
+        this.stableNanos = TimeUnit.MILLISECONDS.toNanos(options.maxBackOffMillis());
         this.fenced = fenced;
         this.waiting = new WaitingCommands<>(options.waitingCommands(), options.waitingBytes(), bytesOf);
     }
@@ -262,7 +267,7 @@ public final class HostedPartition<C, R> {
             if (isCurrent() && state == State.OPENING) {
                 state = State.SERVING;
                 recoveryNanos = System.nanoTime() - openedNanos;
-                backoff.succeeded();
+
                 waiting.drain(HostedPartition.this::acceptLate);
             }
         }
@@ -282,6 +287,9 @@ public final class HostedPartition<C, R> {
                 fenced.accept(name, cause);
             } else {
                 failure = cause;
+                if (state == State.SERVING && System.nanoTime() - openedNanos - recoveryNanos >= stableNanos) {
+                    backoff.succeeded();
+                }
                 diskFailed = state == State.OPENING
                         && cause instanceof LogException failure
                         && failure.kind() == LogException.Kind.LOCAL;

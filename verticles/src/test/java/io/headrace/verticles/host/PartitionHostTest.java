@@ -50,7 +50,11 @@ final class PartitionHostTest {
     }
 
     private HostedPartition<Long, Long> open(String name) {
-        return host.open(
+        return open(host, name);
+    }
+
+    private HostedPartition<Long, Long> open(PartitionHost on, String name) {
+        return on.open(
                 name,
                 (partition, loop, listener) -> {
                     EchoMachine machine = new EchoMachine();
@@ -168,6 +172,27 @@ final class PartitionHostTest {
         assertThat(threads).hasSize(2);
         assertThat(host.partitions()).hasSize(4);
         machines.forEach(machine -> eventually(() -> machine.ticks() > 2));
+    }
+
+    @Test
+    void backsOffIfPartitionFailsRightAfterOpening() {
+        PartitionHost patient =
+                await(PartitionHost.start(vertx, 1, new HostOptions(5, 1, 60_000, 3, 1000), (name, cause) -> {}));
+        try {
+            HostedPartition<Long, Long> partition = open(patient, "p");
+            assertThat(submit(partition, 0).join()).isZero();
+            long failedAt = 0;
+            for (int failure = 0; failure < 10; failure++) {
+                failedAt = System.nanoTime();
+                logs.breakLog("p", LogException.Kind.UNAVAILABLE);
+                submit(partition, 1).join();
+                eventually(() -> submit(partition, 0).join() >= 0);
+            }
+            assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - failedAt))
+                    .isGreaterThanOrEqualTo(256);
+        } finally {
+            await(patient.close());
+        }
     }
 
     @Test

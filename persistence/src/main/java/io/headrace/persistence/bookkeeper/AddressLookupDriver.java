@@ -1,0 +1,89 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.persistence.bookkeeper;
+
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+import org.apache.bookkeeper.conf.ClientConfiguration;
+import org.apache.bookkeeper.discover.BookieServiceInfo;
+import org.apache.bookkeeper.discover.RegistrationClient;
+import org.apache.bookkeeper.discover.ZKRegistrationClient;
+import org.apache.bookkeeper.meta.MetadataClientDriver;
+import org.apache.bookkeeper.meta.MetadataDrivers;
+import org.apache.bookkeeper.meta.exceptions.MetadataException;
+import org.apache.bookkeeper.meta.zk.ZKMetadataClientDriver;
+import org.apache.bookkeeper.net.BookieId;
+import org.apache.bookkeeper.stats.StatsLogger;
+import org.apache.bookkeeper.versioning.Versioned;
+import org.apache.zookeeper.ZooKeeper;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * BookKeeper's ZooKeeper driver, with a lookup for bookie addresses that are not cached. BookKeeper evicts the address of a
+ * bookie that changes between read-only and writable, and does not read it again (apache/bookkeeper#4172).
+ */
+public final class AddressLookupDriver extends ZKMetadataClientDriver {
+    private @Nullable RegistrationClient registrations;
+
+    /** Makes all BookKeeper clients that this process creates from now on use this driver. */
+    static void register() {
+        MetadataDrivers.registerClientDriver(SCHEME, AddressLookupDriver.class, true);
+    }
+
+    @Override
+    public synchronized MetadataClientDriver initialize(
+            ClientConfiguration configuration,
+            ScheduledExecutorService executor,
+            StatsLogger stats,
+            Optional<Object> context)
+            throws MetadataException {
+        super.initialize(configuration, executor, stats, context);
+        registrations = new Registrations(zk, ledgersRootPath, executor);
+        return this;
+    }
+
+    @Override
+    public synchronized RegistrationClient getRegistrationClient() {
+        return Objects.requireNonNull(registrations);
+    }
+
+    private static final class Registrations extends ZKRegistrationClient {
+        private final Map<BookieId, CompletableFuture<Versioned<BookieServiceInfo>>> lastKnown =
+                new ConcurrentHashMap<>();
+        private final Set<BookieId> lookups = ConcurrentHashMap.newKeySet();
+
+        Registrations(ZooKeeper zooKeeper, String root, ScheduledExecutorService executor) {
+            super(zooKeeper, root, executor, true);
+        }
+
+        /**
+         * Callers block on the result, also on ZooKeeper's event thread, so it cannot wait for the lookup. The last known
+         * address is used meanwhile, which {@link BookieIdentityCheck} makes safe.
+         */
+        @Override
+        public CompletableFuture<Versioned<BookieServiceInfo>> getBookieServiceInfo(BookieId bookie) {
+            var cached = super.getBookieServiceInfo(bookie);
+            if (!cached.isCompletedExceptionally()) {
+                lastKnown.put(bookie, cached);
+                return cached;
+            }
+            var fallback = lastKnown.getOrDefault(bookie, cached);
+            if (lookups.add(bookie)) {
+                // Listing the bookies caches their addresses.
+                var unused = CompletableFuture.allOf(getWritableBookies(), getReadOnlyBookies())
+                        .whenComplete((done, cause) -> {
+                            if (cause == null
+                                    && super.getBookieServiceInfo(bookie).isCompletedExceptionally()) {
+                                lastKnown.remove(bookie);
+                            }
+                            lookups.remove(bookie);
+                        });
+            }
+            return fallback;
+        }
+    }
+}
