@@ -20,6 +20,9 @@ import java.util.List;
  * @param segments as the storage knows them, escaped
  */
 public record ChunkName(String name, List<String> segments) {
+    /** Ends the names of chunks that are stored with checksums; see {@link ChunkStorage}. */
+    public static final String CHECKSUM_SUFFIX = ".rec";
+
     public static final int MAX_SEGMENTS = 16;
     static final int MAX_SEGMENT_LENGTH = 200;
     static final int MAX_LENGTH = 800;
@@ -63,6 +66,11 @@ public record ChunkName(String name, List<String> segments) {
     /** The escaped segments but the last. */
     public List<String> directory() {
         return segments.subList(0, segments.size() - 1);
+    }
+
+    /** Whether the chunk is stored with checksums. */
+    public boolean hasChecksums() {
+        return name.endsWith(CHECKSUM_SUFFIX);
     }
 
     /** The last escaped segment. */

@@ -18,6 +18,11 @@ import org.jspecify.annotations.Nullable;
  * fails with UNAVAILABLE. Buffers passed in belong to the storage, whatever happens; buffers passed out belong to the
  * receiver.
  *
+ * <p>A chunk whose name ends with {@link ChunkName#CHECKSUM_SUFFIX} is stored with checksums. Every read verifies them, and fails
+ * with CORRUPT for bytes that are damaged or absent. {@link #length}, {@link #seal} and {@link #list} report its stored size, which
+ * includes the checksums. A merge of such chunks verifies and copies them and never consumes them; when repeated, it may fail with
+ * ALREADY_EXISTS.
+ *
  * <p>Names are described in {@link ChunkName}. The name of a chunk cannot be a directory of another one: if there is a chunk
  * {@code a/b}, there can be none called {@code a/b/c}.
  */

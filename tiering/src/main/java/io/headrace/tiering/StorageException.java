@@ -30,18 +30,46 @@ public final class StorageException extends RuntimeException {
     }
 
     private final Kind kind;
+    private final long damagedFrom;
+    private final long damagedTo;
 
     public StorageException(Kind kind, String message) {
         this(kind, message, null);
     }
 
     public StorageException(Kind kind, String message, @Nullable Throwable cause) {
+        this(kind, message, cause, -1, -1);
+    }
+
+    private StorageException(Kind kind, String message, @Nullable Throwable cause, long damagedFrom, long damagedTo) {
         // Without a stack trace: it would show a worker's loop, and failures can come in floods.
         super(message, cause, false, false);
         this.kind = kind;
+        this.damagedFrom = damagedFrom;
+        this.damagedTo = damagedTo;
     }
 
     public Kind kind() {
         return kind;
+    }
+
+    /** A CORRUPT failure for a known range of a chunk's data. */
+    public static StorageException damaged(String message, long from, long to) {
+        return new StorageException(Kind.CORRUPT, message, null, from, to);
+    }
+
+    /** For a read of bytes that were written: whether they are corrupt or missing, as opposed to temporarily unavailable. */
+    public boolean isDamage() {
+        return kind == Kind.CORRUPT || kind == Kind.NOT_FOUND || kind == Kind.INVALID_OFFSET;
+    }
+
+    /** Offset in the chunk of the first damaged byte; -1 if unknown. */
+    public long damagedFrom() {
+        return damagedFrom;
+    }
+
+    /** Offset after the last damaged byte; {@link Long#MAX_VALUE} for the end of the chunk, -1 if unknown. */
+    public long damagedTo() {
+        return damagedTo;
     }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  * What every {@link ChunkStorage} must do: joining chunks, failures, and all that stands above this. Extend it and give the
  * storages.
  */
-public abstract class ChunkStorageContract extends ChunkNamingContract {
+public abstract class ChunkStorageContract extends ChunkChecksumContract {
     private static final int MIB = 1 << 20;
 
     @Test

@@ -5,6 +5,7 @@ import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.worker.OpenChunk;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -56,8 +57,14 @@ final class FileChunk implements OpenChunk {
 
     @Override
     public void seal(long length) throws IOException {
+        appendAndSeal(length, Unpooled.EMPTY_BUFFER);
+    }
+
+    @Override
+    public void appendAndSeal(long offset, ByteBuf bytes) throws IOException {
         try (FileChannel channel = channels.open(file, WRITE)) {
-            checkLength(channel, length);
+            checkLength(channel, offset);
+            writeFully(channel, offset, bytes);
             channel.force(true);
         }
         protect(file);

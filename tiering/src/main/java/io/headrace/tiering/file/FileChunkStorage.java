@@ -73,6 +73,11 @@ public final class FileChunkStorage extends BlockingChunkStorage {
     }
 
     @Override
+    protected boolean scattersReads() {
+        return true;
+    }
+
+    @Override
     protected void put(ChunkName chunk, ByteBuf bytes) throws IOException {
         complete(chunk, channel -> FileChunk.writeFully(channel, 0, bytes));
     }

@@ -12,6 +12,9 @@ import io.headrace.tiering.Done;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.StorageOptions;
+import io.headrace.tiering.StorageTraits;
+import io.headrace.tiering.record.RawChunks;
+import io.headrace.tiering.record.RecordChunks;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -40,6 +43,7 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
 
     private final String storage;
     private final Operations operations;
+    private final RecordChunks records = new RecordChunks(new Raw());
     private final Set<Handle> handles = ConcurrentHashMap.newKeySet();
 
     /**
@@ -85,6 +89,11 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
      * @param lengths of the slices of the sources
      */
     protected abstract void merge(ChunkName target, List<ChunkName> sources, List<Long> lengths) throws IOException;
+
+    /** Whether a read into many small buffers costs about as much as a read into one. */
+    protected boolean scattersReads() {
+        return false;
+    }
 
     /** Closes what the storage holds, after its workers have stopped. */
     protected abstract void closeNow();
@@ -140,7 +149,12 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
                 executor,
                 put,
                 () -> {
-                    put(ChunkName.of(chunk), bytes);
+                    ChunkName name = ChunkName.of(chunk);
+                    if (name.hasChecksums()) {
+                        records.put(name, bytes);
+                    } else {
+                        put(name, bytes);
+                    }
                     return Done.DONE;
                 },
                 done -> {},
@@ -155,7 +169,8 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
                 executor,
                 created,
                 () -> {
-                    OpenChunk open = create(ChunkName.of(chunk));
+                    ChunkName name = ChunkName.of(chunk);
+                    OpenChunk open = name.hasChecksums() ? records.create(name) : create(name);
                     return new BlockingWriter(this, chunk, new Handle(open, operations::execute, handles), executor);
                 },
                 ChunkWriter::close,
@@ -175,7 +190,12 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
                     if (offset < 0 || length < 1 || offset > Long.MAX_VALUE - length) {
                         throw bad(what + " is impossible; ask for at least one byte at an offset that is not negative");
                     }
-                    read(ChunkName.of(chunk), offset, into);
+                    ChunkName name = ChunkName.of(chunk);
+                    if (name.hasChecksums()) {
+                        records.read(name, offset, into);
+                    } else {
+                        read(name, offset, into);
+                    }
                     return into.retain();
                 },
                 ByteBuf::release,
@@ -238,13 +258,21 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
                 throw bad("chunk " + source.chunk() + " cannot be merged into " + target
                         + "; give different chunks of one directory, and no negative length");
             }
+            if (name.hasChecksums() != into.hasChecksums()) {
+                throw bad("chunk " + source.chunk() + " cannot be merged into " + target
+                        + ": only one of them has checksums");
+            }
             names.add(name);
             lengths.add(source.length());
         }
         if (names.isEmpty()) {
             throw bad("nothing was given to merge into " + target + "; give at least one chunk");
         }
-        merge(into, names, lengths);
+        if (into.hasChecksums()) {
+            records.merge(into, names, lengths);
+        } else {
+            merge(into, names, lengths);
+        }
     }
 
     @Override
@@ -292,5 +320,42 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
 
     private static StorageException bad(String message) {
         return new StorageException(Kind.BAD_REQUEST, message);
+    }
+
+    /** The subclass's operations, on which checksummed chunks are built. */
+    private final class Raw implements RawChunks {
+        @Override
+        public StorageTraits traits() {
+            return BlockingChunkStorage.this.traits();
+        }
+
+        @Override
+        public boolean scattersReads() {
+            return BlockingChunkStorage.this.scattersReads();
+        }
+
+        @Override
+        public void put(ChunkName chunk, ByteBuf bytes) throws IOException {
+            BlockingChunkStorage.this.put(chunk, bytes);
+        }
+
+        @Override
+        public OpenChunk create(ChunkName chunk) throws IOException {
+            return BlockingChunkStorage.this.create(chunk);
+        }
+
+        @Override
+        public void read(ChunkName chunk, long position, ByteBuf into) {
+            try {
+                BlockingChunkStorage.this.read(chunk, position, into);
+            } catch (IOException e) {
+                throw failure("reading chunk " + chunk.name(), e);
+            }
+        }
+
+        @Override
+        public long length(ChunkName chunk) throws IOException {
+            return BlockingChunkStorage.this.length(chunk);
+        }
     }
 }

@@ -19,6 +19,12 @@ public interface OpenChunk {
     /** Ends the chunk. Followed by {@link #close} in any case. */
     void seal(long length) throws IOException;
 
+    /** Appends the last bytes and ends the chunk, with a single sync if the storage can. */
+    default void appendAndSeal(long offset, ByteBuf bytes) throws IOException {
+        append(offset, bytes);
+        seal(offset + bytes.readableBytes());
+    }
+
     /** Releases what the chunk holds in this process and, if it is not sealed, data that nobody could ever read. */
     void close();
 }

@@ -1,0 +1,75 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.tiering.record;
+
+import io.headrace.tiering.ChunkName;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/** Encodes and validates the records of one chunk. The package documentation specifies the format. */
+final class RecordFormat {
+    static final int BLOCK_BYTES = 256 << 10;
+    static final int HEADER_BYTES = 22;
+    static final int BYTES = 1;
+    static final int CONTENTS = 2;
+
+    private static final int VERSION = 1;
+    private static final int CHECKED_BYTES = HEADER_BYTES - Integer.BYTES;
+
+    /** A header whose own checksum is valid. */
+    record Header(long offset, int length, int checksum) {
+        long end() {
+            return offset + length;
+        }
+
+        /** Whether the buffer has this record's intact body at the index. */
+        boolean matches(ByteBuf buffer, int index) {
+            return length <= buffer.capacity() - index && checksum == crc(new CRC32C(), buffer, index, length);
+        }
+    }
+
+    private final byte[] name;
+
+    RecordFormat(ChunkName chunk) {
+        this.name = chunk.name().getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Encodes the header for the readable bytes of a body. */
+    ByteBuf header(int type, long offset, ByteBuf body) {
+        ByteBuf header = Unpooled.wrappedBuffer(new byte[HEADER_BYTES]).clear();
+        header.writeByte(VERSION).writeByte(type).writeLong(offset).writeInt(body.readableBytes());
+        header.writeInt(crc(new CRC32C(), body, body.readerIndex(), body.readableBytes()));
+        return header.writeInt(headerChecksum(header, 0));
+    }
+
+    /** Decodes the header at an index; null unless it is an intact header of this chunk and type. */
+    @Nullable
+    Header parse(int type, ByteBuf buffer, int index) {
+        if (buffer.getByte(index) != VERSION || buffer.getByte(index + 1) != type) {
+            return null;
+        }
+        long offset = buffer.getLong(index + 2);
+        int length = buffer.getInt(index + 10);
+        boolean valid = offset >= 0
+                && length > 0
+                && (type != BYTES || offset % BLOCK_BYTES + length <= BLOCK_BYTES)
+                && buffer.getInt(index + CHECKED_BYTES) == headerChecksum(buffer, index);
+        return valid ? new Header(offset, length, buffer.getInt(index + 14)) : null;
+    }
+
+    private int headerChecksum(ByteBuf buffer, int index) {
+        CRC32C crc = new CRC32C();
+        crc.update(name);
+        return crc(crc, buffer, index, CHECKED_BYTES);
+    }
+
+    private static int crc(CRC32C crc, ByteBuf buffer, int index, int length) {
+        for (ByteBuffer part : buffer.nioBuffers(index, length)) {
+            crc.update(part);
+        }
+        return (int) crc.getValue();
+    }
+}
