@@ -113,6 +113,13 @@ groups:
           severity: critical
         annotations:
           summary: 'The journal disk is full or does not respond: free space on the disk, or repair it'
+      - alert: HeadraceDataDamaged
+        expr: 'headrace_problems{kind="data_damaged"} > 0'
+        for: 0m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Stream data in long-term storage is corrupt or missing: see headrace damage list; restore the chunks from a backup, or run headrace damage skip'
       - alert: HeadraceStorageFails
         expr: 'headrace_problems{kind="storage_fails"} > 0'
         for: 5m

@@ -13,6 +13,7 @@ public abstract sealed class HeadraceException extends RuntimeException
                 NotFoundException,
                 SealedException,
                 TruncatedException,
+                DamagedDataException,
                 ConflictException,
                 OutOfSequenceException,
                 RejectedException,

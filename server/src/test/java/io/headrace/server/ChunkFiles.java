@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /** What happens to the chunks of a server in a directory, as far as looks at it show. */
 final class ChunkFiles {
-    private static final Pattern CHUNK = Pattern.compile("segments-\\d+-\\p{XDigit}{16}/\\d+-\\d+");
+    private static final Pattern CHUNK = Pattern.compile("segments-\\d+-\\p{XDigit}{16}/\\d+-\\d+\\.rec");
 
     private final Path directory;
     private final Set<String> seen = new HashSet<>();

@@ -83,7 +83,7 @@ public final class ChangedSegments {
      * @param until the {@linkplain #last number} of the last change that counts
      * @return whether the rows have all changes up to that one
      */
-    boolean write(long until) {
+    public boolean write(long until) {
         Iterator<Segment> oldest = segments.iterator();
         int bytes = 0;
         for (int left = rowsOfTurn; left > 0 && bytes < BYTES_OF_TURN && oldest.hasNext(); left--) {

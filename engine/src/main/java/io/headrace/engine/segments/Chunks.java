@@ -29,6 +29,7 @@ public final class Chunks {
     private long count;
     private long next = 1;
     private long tag;
+    private long firstWithChecksums;
     private String storage = "";
 
     /** Volatile: the frame in which a chunk last became unused. */
@@ -50,6 +51,20 @@ public final class Chunks {
     /** Random number in the names of all chunks of this partition, see {@link TierRecord.Storage}. */
     public long tag() {
         return tag;
+    }
+
+    /** Whether the chunk with this number is stored with checksums. */
+    public boolean hasChecksums(long number) {
+        return firstWithChecksums > 0 && number >= firstWithChecksums;
+    }
+
+    /** Number of the first chunk with checksums; 0 until they are enabled. */
+    long firstWithChecksums() {
+        return firstWithChecksums;
+    }
+
+    void enableChecksums(long firstChunk) {
+        firstWithChecksums = firstChunk;
     }
 
     /** A number above those of all chunks that exist or existed. */
@@ -140,6 +155,7 @@ public final class Chunks {
     /** Tells the state how to apply the records about long-term storage. */
     void addChanges() {
         state.add(TierRecord.Storage.class, (record, frame) -> setStorage(record.tag(), record.identity()));
+        state.add(TierRecord.ChecksumsEnabled.class, (record, frame) -> enableChecksums(record.firstChunk()));
         state.add(TierRecord.Flushed.class, this::flushed);
         state.add(TierRecord.ChunkSealed.class, (record, frame) -> {
             // One that is unused by now is complete already.

@@ -88,7 +88,7 @@ public final class Extents {
     }
 
     /** Where in the chunk a piece in a chunk begins. */
-    int chunkOffset(int index) {
+    public int chunkOffset(int index) {
         return (int) (place(index) & OFFSET_MASK);
     }
 

@@ -22,12 +22,14 @@ final class Reads {
 
     private final PieceReader reader;
     private final Connections connections;
+    private final DamageTable damage;
     private final @Nullable ChunkReads chunks;
 
     /** @param chunks for what is in long-term storage; null if there is none */
-    Reads(ByteBufAllocator allocator, Connections connections, @Nullable ChunkReads chunks) {
+    Reads(ByteBufAllocator allocator, Connections connections, DamageTable damage, @Nullable ChunkReads chunks) {
         this.reader = new PieceReader(allocator, chunks);
         this.connections = connections;
+        this.damage = damage;
         this.chunks = chunks;
     }
 
@@ -135,7 +137,14 @@ final class Reads {
         } else if (result instanceof PieceReader.InFrame missing) {
             turn.executeWhenLoaded(missing.frame(), command, replyTo);
         } else if (result instanceof PieceReader.InChunk missing && chunks != null) {
-            chunks.executeWhenLoaded(missing.chunk(), missing.offset(), command, replyTo, turn);
+            ChunkDamage found = chunks.damageAt(missing.chunk(), missing.offset());
+            if (found == null) {
+                chunks.executeWhenLoaded(missing.chunk(), missing.offset(), command, replyTo, turn);
+            } else {
+                // Confirmed, because a newer owner may have joined and deleted the chunk.
+                turn.replyConfirmed(
+                        replyTo, new SegmentReply.Damaged(damage.report(segment, command.offset(), found, turn)));
+            }
         } else {
             replyTo.lost("the data is in long-term storage, but the server was started without it");
         }

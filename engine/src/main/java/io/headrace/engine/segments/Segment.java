@@ -175,6 +175,11 @@ public final class Segment {
         return sealed;
     }
 
+    /** Offset of the first byte that has not been truncated. */
+    public long startOffset() {
+        return startOffset;
+    }
+
     /** Offset at which the next append goes. */
     public long length() {
         return length;

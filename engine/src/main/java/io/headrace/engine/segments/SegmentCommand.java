@@ -95,6 +95,29 @@ public sealed interface SegmentCommand {
      */
     record Read(String segment, long offset, int maxLength, long connection) implements SegmentCommand {}
 
+    /**
+     * Verifies up to 2 MiB of chunk data at or after a position in the partition. The reply is lost if the storage is unavailable.
+     *
+     * @param segmentId 0 to start, then as in the previous {@link SegmentReply.Verified}, like the offset
+     */
+    record Verify(long segmentId, long offset) implements SegmentCommand {
+        @Override
+        public String segment() {
+            return "";
+        }
+    }
+
+    /** Lists the known damaged ranges of the partition. */
+    record ListDamage() implements SegmentCommand {
+        @Override
+        public String segment() {
+            return "";
+        }
+    }
+
+    /** Allows readers to skip a damaged range. The offsets must be those of a listed range. */
+    record SkipDamage(String segment, long from, long to) implements SegmentCommand {}
+
     /** A question about one segment. */
     sealed interface Query extends SegmentCommand {}
 

@@ -60,6 +60,24 @@ public sealed interface SegmentReply {
     /** Where an event begins; the segment's length if none is known to begin where it was asked for. */
     record EventFrom(long offset) implements SegmentReply {}
 
+    /**
+     * The result of one verification step.
+     *
+     * @param segmentId with {@code offset}, the position of the next step; 0 at the end of the partition
+     * @param intactBytes match their checksums
+     * @param uncheckedBytes are readable, but were stored without checksums
+     * @param damagedBytes are corrupt or missing
+     */
+    record Verified(long segmentId, long offset, long intactBytes, long uncheckedBytes, long damagedBytes)
+            implements SegmentReply {}
+
+    /**
+     * The known damage of a partition.
+     *
+     * @param chunkBytes approximate amount of the partition's data in chunks
+     */
+    record DamageList(List<DamagedRange> ranges, long chunkBytes) implements SegmentReply {}
+
     record Attribute(long value) implements SegmentReply {}
 
     /**
@@ -84,6 +102,9 @@ public sealed interface SegmentReply {
 
     /** The command could not be executed. State is unchanged unless the command says otherwise. */
     sealed interface Refusal extends SegmentReply {}
+
+    /** The data at the offset of a read is corrupt or missing. */
+    record Damaged(DamagedRange range) implements Refusal {}
 
     record AlreadyExists() implements Refusal {}
 

@@ -168,6 +168,13 @@ public final class SegmentRows {
         }
     }
 
+    /** The lowest number above {@code id} of a segment that has a row; 0 if there is none. */
+    public long nextId(long id) {
+        try (ByteScan scan = segments.scan(key(id + 1))) {
+            return scan.next() ? ByteBuffer.wrap(scan.key()).getLong() : 0;
+        }
+    }
+
     private static int marksOf(Segment segment) {
         Extents extents = segment.extents;
         boolean inChunks = extents != null && extents.count() > 1 && extents.isInChunk(0) && extents.isInChunk(1);

@@ -72,7 +72,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         this.state = new SegmentsState(memory.idle());
         this.loads = new LoadMeters(options, reports);
         this.tiering = tier == null ? null : new Tiering(state, tier, allocator, this::executeOrLater);
-        this.reads = new Reads(allocator, connections, tiering == null ? null : tiering.reads());
+        this.reads = new Reads(allocator, connections, state.damage(), tiering == null ? null : tiering.reads());
         this.merges = new Merges(state, connections, reads, loads, tiering);
         this.appends = new Appends(connections, loads, reads, tiering);
         this.tables = new TableSegments(state);
@@ -116,16 +116,17 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         put(SegmentCommand.Read.class, Kind.BYTES, reads::read);
         put(SegmentCommand.Truncate.class, Kind.BYTES, SegmentsMachine::truncate);
         put(SegmentCommand.Skip.class, Kind.BYTES, this::skip);
+        put(SegmentCommand.SkipDamage.class, Kind.BYTES, state.damage()::skip);
         put(SegmentCommand.Release.class, Kind.BYTES, this::release);
-        putQuery(SegmentCommand.GetOffsetAtTime.class, Kind.BYTES, SegmentsMachine::offsetAtTime);
-        putQuery(SegmentCommand.GetTimeOfOffset.class, Kind.BYTES, SegmentsMachine::timeOfOffset);
-        putQuery(SegmentCommand.GetEventFrom.class, Kind.BYTES, SegmentsMachine::eventFrom);
+        putQuery(SegmentCommand.GetOffsetAtTime.class, Kind.BYTES, SegmentQueries::offsetAtTime);
+        putQuery(SegmentCommand.GetTimeOfOffset.class, Kind.BYTES, SegmentQueries::timeOfOffset);
+        putQuery(SegmentCommand.GetEventFrom.class, Kind.BYTES, SegmentQueries::eventFrom);
         putChange(SegmentCommand.UpdatePolicy.class, Kind.BYTES, this::updatePolicy);
 
         put(SegmentCommand.OnTable.class, Kind.TABLE, tables::execute);
         put(SegmentCommand.DeleteTable.class, Kind.TABLE, tables::delete);
 
-        putQuery(SegmentCommand.GetInfo.class, Kind.ANY, (segment, get) -> info(segment));
+        putQuery(SegmentCommand.GetInfo.class, Kind.ANY, (segment, get) -> SegmentQueries.info(segment));
         putQuery(
                 SegmentCommand.GetAttribute.class,
                 Kind.ANY,
@@ -141,6 +142,17 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
             disconnect(disconnected.connection(), turn);
             turn.executeAfterDeferred(new OwnCommand.Forget(disconnected.connection()));
         });
+        commands.put(
+                SegmentCommand.ListDamage.class,
+                (list, replyTo, turn) -> turn.replyConfirmed(
+                        replyTo,
+                        new SegmentReply.DamageList(
+                                state.damage().all(), Math.max(0, state.bytes() - state.logBytes()))));
+        commands.put(
+                SegmentCommand.Verify.class,
+                tiering != null
+                        ? tiering::verify
+                        : (verify, replyTo, turn) -> replyTo.lost("there is no long-term storage"));
         commands.put(OwnCommand.Forget.class, (forget, replyTo, turn) -> disconnect(forget.connection(), turn));
         commands.put(OwnCommand.StorageAnswered.class, (answered, replyTo, turn) -> {
             if (tiering != null) {
@@ -290,30 +302,6 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
                 || command instanceof SegmentCommand.Merge
                 || command instanceof SegmentCommand.MergeBatch
                 || command instanceof SegmentCommand.UpdatePolicy;
-    }
-
-    private static SegmentReply info(Segment segment) {
-        long length = segment.table == null ? segment.length : segment.table.length();
-        return new SegmentReply.Info(segment.sealed, segment.lastModifiedMillis, length, segment.startOffset);
-    }
-
-    private static SegmentReply offsetAtTime(Segment segment, SegmentCommand.GetOffsetAtTime get) {
-        long offset = Math.max(segment.startOffset, segment.times.offsetAt(get.millis(), segment.length));
-        return new SegmentReply.OffsetAtTime(offset, segment.sealed && offset == segment.length);
-    }
-
-    private static SegmentReply timeOfOffset(Segment segment, SegmentCommand.GetTimeOfOffset get) {
-        long offset = Math.max(segment.startOffset, get.offset());
-        return new SegmentReply.TimeOfOffset(
-                offset < segment.length ? segment.times.millisOf(offset) : SegmentCommand.NO_VALUE);
-    }
-
-    /** A stream is truncated where an event begins. */
-    private static SegmentReply eventFrom(Segment segment, SegmentCommand.GetEventFrom get) {
-        return new SegmentReply.EventFrom(
-                get.offset() <= segment.startOffset
-                        ? segment.startOffset
-                        : segment.times.eventFrom(get.offset(), segment.length));
     }
 
     private void seal(

@@ -32,6 +32,7 @@ public final class SegmentsState {
     private final CallOrder calls = new CallOrder();
     private final Chunks chunks = new Chunks(this, new ChunkRows(keyed));
     private final SegmentRows rows = new SegmentRows(keyed);
+    private final DamageTable damage = new DamageTable();
     private final HotSegments hot;
 
     /**
@@ -176,6 +177,11 @@ public final class SegmentsState {
         return chunks;
     }
 
+    /** The known damage in long-term storage. */
+    public DamageTable damage() {
+        return damage;
+    }
+
     /** Bytes of data that are in the log only. */
     public long logBytes() {
         return logBytes;
@@ -313,6 +319,10 @@ public final class SegmentsState {
         add(
                 SegmentRecord.CallerProgress.class,
                 (called, frame) -> calls.put(called.slot(), called.caller(), called.owner(), called.progress()));
+        add(TierRecord.DamageRecorded.class, (recorded, frame) -> damage.put(recorded.range()));
+        add(
+                TierRecord.DamageCleared.class,
+                (cleared, frame) -> damage.remove(cleared.segmentId(), cleared.from(), cleared.to()));
         chunks.addChanges();
         changes.check();
     }
@@ -420,6 +430,7 @@ public final class SegmentsState {
             }
         }
         segment.times.dropBelow(offset);
+        damage.remove(segment.id, 0, offset);
         bytes -= offset - segment.startOffset;
         segment.startOffset = offset;
     }
@@ -448,6 +459,7 @@ public final class SegmentsState {
             segment.table.drop();
         }
         chunks.ended(segment);
+        damage.remove(segment.id, 0, Long.MAX_VALUE);
         rows.remove(segment);
         hot.remove(segment);
         absent.add(segment.name);

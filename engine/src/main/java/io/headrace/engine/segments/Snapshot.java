@@ -25,13 +25,16 @@ import java.util.List;
  *            var count of frames in use | per frame, in ascending order: var frame - frame before | var extents in it
  *            var mark count | per mark of {@link io.headrace.engine.calls.CallOrder}, in its order: var slot | var caller
  *            | var owner | var issued | var open count | per open number: var issued - number
+ *            since version 2: var number of the first chunk with checksums | var count of damaged ranges | these
+ * range      var number of the segment | its name | var from | var to | var resume offset | u8 skipped | cause;
+ *            texts like the identity
  * chunk      var number - number before | var epoch | var length | var number of the segment
  * join       var number - number before | var epoch | var number of the segment, 0 if it has ended
  *            var source count | per source: var number | var length
  * </pre>
  */
 final class Snapshot {
-    private static final int VERSION = 1;
+    private static final int VERSION = 2;
 
     private Snapshot() {}
 
@@ -53,6 +56,17 @@ final class Snapshot {
             Varint.write(out, progress.open().size());
             progress.open().forEach(number -> Varint.write(out, progress.issued() - number));
         });
+        Varint.write(out, state.chunks().firstWithChecksums());
+        Varint.write(out, state.damage().all().size());
+        for (DamagedRange range : state.damage().all()) {
+            Varint.write(out, range.segmentId());
+            writeText(range.segment(), out);
+            Varint.write(out, range.from());
+            Varint.write(out, range.to());
+            Varint.write(out, range.resumeOffset());
+            out.writeBoolean(range.skipped());
+            writeText(range.cause(), out);
+        }
     }
 
     private static void writeFrames(FrameUse frames, ByteBuf out) {
@@ -97,7 +111,7 @@ final class Snapshot {
     /** Fills an empty state from a snapshot; fails if the bytes are not a whole snapshot of a known version. */
     static void read(ByteBuf in, SegmentsState state) {
         int version = in.readUnsignedByte();
-        if (version != VERSION) {
+        if (version < 1 || version > VERSION) {
             throw corrupt("its version is " + version + ", this program knows " + VERSION);
         }
         state.restoreNextId(Varint.read(in));
@@ -107,6 +121,20 @@ final class Snapshot {
         for (long left = Varint.read(in); left > 0; left--) {
             int slot = Math.toIntExact(Varint.read(in));
             state.calls().put(slot, Math.toIntExact(Varint.read(in)), Varint.read(in), readProgress(in));
+        }
+        if (version >= 2) {
+            state.chunks().enableChecksums(Varint.read(in));
+            for (long left = Varint.read(in); left > 0; left--) {
+                state.damage()
+                        .put(new DamagedRange(
+                                Varint.read(in),
+                                readText(in),
+                                Varint.read(in),
+                                Varint.read(in),
+                                Varint.read(in),
+                                in.readBoolean(),
+                                readText(in)));
+            }
         }
         if (in.isReadable()) {
             throw corrupt(in.readableBytes() + " bytes follow its end");

@@ -44,4 +44,16 @@ public sealed interface TierRecord extends SegmentRecord {
     /** Chunks have been joined, or will not be. */
     @TypeId(36)
     record JoinEnded(long chunk, boolean joined) implements TierRecord {}
+
+    /** Chunks from this number on are stored with checksums. Earlier ones were written by version 0.1.0. */
+    @TypeId(40)
+    record ChecksumsEnabled(long firstChunk) implements TierRecord {}
+
+    /** A range is damaged, or an operator has skipped it. Replaces the ranges that it overlaps. */
+    @TypeId(41)
+    record DamageRecorded(DamagedRange range) implements TierRecord {}
+
+    /** Bytes of a segment are intact again. */
+    @TypeId(42)
+    record DamageCleared(long segmentId, long from, long to) implements TierRecord {}
 }

@@ -10,7 +10,8 @@ import java.util.Arrays;
  * last second in which the data from there up to the next entry came. All offsets are beginnings of appends, and
  * so of events.
  *
- * <p>There is a new entry in each second in which data comes. Whenever their number reaches 128 or a larger power of two, they
+ * <p>There is a new entry in each second in which data comes, and after each MiB.
+ * Whenever their number reaches 128 or a larger power of two, they
  * are thinned out: data of the last minute keeps an entry for each second, that of the last hour one for each minute, of two
  * days one for each hour, of a year one for each day, and older data one for each 30 days. So there are never many, and what
  * is asked for in such whole units is found exactly. More are kept where there is much data between two of them, so that an event
@@ -33,6 +34,9 @@ final class TimeIndex {
 
     /** Bytes between two entries that are no reason to keep one between them; or this part of all bytes, if that is more. */
     private static final long NEAR_BYTES = 16L << 20;
+
+    /** Distance of entries within one second. It limits the intact data that readers lose when they skip damage. */
+    private static final long ENTRY_BYTES = 1 << 20;
 
     private static final int NEAR_PART = 512;
 
@@ -70,8 +74,8 @@ final class TimeIndex {
      * last second that is known.
      */
     void add(long offset, long millis) {
-        long second = millis / 1000;
-        if (count == 0 || second > last(count - 1)) {
+        long second = Math.max(millis / 1000, count == 0 ? 0 : last(count - 1));
+        if (count == 0 || second > last(count - 1) || offset - offset(count - 1) >= ENTRY_BYTES) {
             add(offset, second, second);
             if (count >= UNTHINNED_ENTRIES && Integer.bitCount(count) == 1) {
                 thinOut(second);

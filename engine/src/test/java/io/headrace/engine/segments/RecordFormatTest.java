@@ -211,6 +211,18 @@ class RecordFormatTest {
     }
 
     @Test
+    void encodesChecksumAndDamageRecords() {
+        assertThat(hex(SegmentRecord.CODEC.record(new TierRecord.ChecksumsEnabled(9))))
+                .isEqualTo("40 010000000000000009");
+        assertThat(hex(SegmentRecord.CODEC.record(
+                        new TierRecord.DamageRecorded(new DamagedRange(1, "s", 2, 3, 4, true, "x")))))
+                .isEqualTo(
+                        "41 0100000000000000010000000173000000000000000200000000000000030000000000000004010000000178");
+        assertThat(hex(SegmentRecord.CODEC.record(new TierRecord.DamageCleared(1, 2, 3))))
+                .isEqualTo("42 01000000000000000100000000000000020000000000000003");
+    }
+
+    @Test
     void recordsOfChunksAreReadAsEver() {
         checkChunks(replayed(RECORD_BYTES, TABLE_RECORD_BYTES, CALL_RECORD_BYTES, TIER_RECORD_BYTES));
     }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Bytes of a snapshot and of the rows beside it: a change of them is a new version of the format. */
 class SnapshotFormatTest {
-    private static final String SNAPSHOT_BYTES = """
+    private static final String VERSION_1_BYTES = """
             01 07 05 69642dc3a9 0000000000001234 0e
             04 00
             01 0d 03 01 01 0b 69
@@ -33,6 +33,8 @@ class SnapshotFormatTest {
             00
             03 07 01 01 d804 02 d704 01 07 02 04 01 00 e807 02 03 9003 00
             """;
+
+    private static final String SNAPSHOT_BYTES = "02" + VERSION_1_BYTES.substring(2) + "00 00";
 
     /** Map, key and value of the rows that lead to segments. */
     private static final String NAME_ROWS = """
@@ -104,7 +106,8 @@ class SnapshotFormatTest {
                     ByteBufUtil.decodeHexDump(parts[2]));
         }
         state.keyed().attach(base);
-        Snapshot.read(bytes(SNAPSHOT_BYTES), state);
+        Snapshot.read(bytes(VERSION_1_BYTES), state);
+        assertThat(state.chunks().hasChecksums(11)).isFalse();
         checkChunks(state);
         checkCalls(state);
         assertThat(state.count()).isEqualTo(4);
@@ -187,9 +190,22 @@ class SnapshotFormatTest {
 
     @Test
     void aSnapshotOfAnUnknownVersionIsRefused() {
-        ByteBuf unknown = bytes(SNAPSHOT_BYTES).setByte(0, 2);
+        ByteBuf unknown = bytes(SNAPSHOT_BYTES).setByte(0, 3);
         assertThatThrownBy(() -> Snapshot.read(unknown, new SegmentsState(1)))
                 .isInstanceOf(LogException.class)
-                .hasMessageContaining("its version is 2, this program knows 1");
+                .hasMessageContaining("its version is 3, this program knows 2");
+    }
+
+    @Test
+    void storesChecksumStartAndDamagedRanges() {
+        String vector = "02 01 00 0000000000000000 01 00 00 00 00 00 00 00 00 09 01 03 0173 0a 14 1e 01 0178";
+        SegmentsState state = new SegmentsState(1);
+        Snapshot.read(bytes(vector), state);
+        assertThat(state.chunks().hasChecksums(8)).isFalse();
+        assertThat(state.chunks().hasChecksums(9)).isTrue();
+        assertThat(state.damage().all()).containsExactly(new DamagedRange(3, "s", 10, 20, 30, true, "x"));
+        ByteBuf out = Unpooled.buffer();
+        Snapshot.write(state, out);
+        assertThat(out).isEqualTo(bytes(vector));
     }
 }

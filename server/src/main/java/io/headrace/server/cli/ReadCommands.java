@@ -65,8 +65,11 @@ final class ReadCommands {
                     session.client().reader(stream, Serializers.bytes()).from(Places.parse(stream, from));
             StreamCut end = reader.from(Places.parse(stream, to)).start().blockingGet();
             EventOutput output = printing.to(session);
-            reader.until(end).events().take(printing.limit).blockingForEach(output::print);
-            output.flush();
+            try {
+                reader.until(end).events().take(printing.limit).blockingForEach(output::print);
+            } finally {
+                output.flush();
+            }
         });
     }
 

@@ -37,6 +37,11 @@ public record Problem(Kind kind, String subject, String message) {
         DISK_FAILING(true, 1, "The journal disk is full or does not respond", "free space on the disk, or repair it"),
 
         // Long-term storage
+        DATA_DAMAGED(
+                true,
+                0,
+                "Stream data in long-term storage is corrupt or missing",
+                "see headrace damage list; restore the chunks from a backup, or run headrace damage skip"),
         STORAGE_FAILS(
                 false,
                 5,

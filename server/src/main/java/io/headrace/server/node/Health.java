@@ -84,6 +84,12 @@ public final class Health {
             if (!status.problem().isEmpty()) {
                 problems.add(new Problem(Problem.Kind.STORAGE_FAILS, partition, status.problem()));
             }
+            status.damage().stream()
+                    .filter(range -> !range.skipped())
+                    .forEach(range -> problems.add(new Problem(
+                            Problem.Kind.DATA_DAMAGED,
+                            range.segment(),
+                            "offsets " + range.from() + " to " + range.to() + " are damaged: " + range.cause())));
         });
         tier2.claim()
                 .flatMap(StorageClaim::failure)

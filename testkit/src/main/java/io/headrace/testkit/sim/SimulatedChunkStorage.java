@@ -4,6 +4,7 @@ package io.headrace.testkit.sim;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkInfo;
+import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.ChunkPage;
 import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
@@ -223,7 +224,7 @@ public final class SimulatedChunkStorage implements ChunkStorage {
                 throw simulation.violation(target + " is too large");
             }
             chunks.put(target, stored);
-            if (traits.mergeConsumesSources()) {
+            if (traits.mergeConsumesSources() && !ChunkName.of(target).hasChecksums()) {
                 sources.forEach(source -> chunks.remove(source.chunk()));
             }
             return (long) stored.bytes.size();

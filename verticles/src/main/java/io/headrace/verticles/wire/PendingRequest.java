@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import io.headrace.codecs.wire.DamageNotice;
 import io.headrace.codecs.wire.FailureReply.ErrorMessage;
 import io.headrace.codecs.wire.FailureReply.NoSuchSegment;
 import io.headrace.codecs.wire.FailureReply.SegmentAlreadyExists;
@@ -9,6 +10,7 @@ import io.headrace.codecs.wire.FailureReply.SegmentIsTruncated;
 import io.headrace.codecs.wire.FailureReply.WrongHost;
 import io.headrace.codecs.wire.Reply;
 import io.headrace.engine.partition.ReplyTo;
+import io.headrace.engine.segments.DamagedRange;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.verticles.wire.AnswerQueue.Answer;
 import java.util.function.Function;
@@ -118,6 +120,15 @@ class PendingRequest extends Answer implements ReplyTo<SegmentReply> {
             return new SegmentIsSealed(requestId, segment, offset);
         } else if (refusal instanceof SegmentReply.Truncated truncated) {
             return new SegmentIsTruncated(requestId, segment, truncated.startOffset(), offset);
+        } else if (refusal instanceof SegmentReply.Damaged damaged) {
+            DamagedRange range = damaged.range();
+            return new DamageNotice(
+                            segment,
+                            range.from(),
+                            range.to(),
+                            range.skipped() ? range.resumeOffset() : -1,
+                            range.cause())
+                    .toReply(requestId);
         } else if (refusal instanceof SegmentReply.AlreadyExists) {
             return new SegmentAlreadyExists(requestId, segment);
         } else if (refusal instanceof SegmentReply.BadArgument bad) {

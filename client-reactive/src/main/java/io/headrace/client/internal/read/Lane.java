@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.read;
 
+import io.headrace.client.DamagedDataException;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceException;
@@ -18,12 +19,13 @@ public final class Lane<T> implements SegmentFetcher.Sink {
     private final Place begin;
     private final long endOffset;
     private final Consumer<Lane<T>> whenFinished;
-    private final SegmentFetcher fetcher;
+
     private final EventFrameBuffer frames;
 
     /** Offset of the next event; {@link Place#FINISHED} after the end of the segment. */
     private long offset;
 
+    private SegmentFetcher fetcher;
     private boolean fetcherEnded;
     private boolean ended;
     private boolean isDataDeleted;
@@ -35,6 +37,9 @@ public final class Lane<T> implements SegmentFetcher.Sink {
      * emitted.
      */
     private @Nullable TruncatedException truncated;
+
+    /** Set if the data to be read next is damaged. Takes effect like {@link #truncated}. */
+    private @Nullable DamagedDataException damaged;
 
     Lane(Lanes<T> lanes, String segment, Place begin, long endOffset, Consumer<Lane<T>> whenFinished) {
         this.lanes = lanes;
@@ -153,7 +158,7 @@ public final class Lane<T> implements SegmentFetcher.Sink {
     }
 
     private boolean mayRead() {
-        return !fetcherEnded && truncated == null && !fetcher.isReading();
+        return !fetcherEnded && truncated == null && damaged == null && !fetcher.isReading();
     }
 
     /** Emits the next event, of which only a part was fetched, without its value, and continues after it. */
@@ -182,6 +187,8 @@ public final class Lane<T> implements SegmentFetcher.Sink {
         TruncatedException missing = truncated;
         if (missing != null) {
             onEmptyAndTruncated(missing);
+        } else if (damaged != null) {
+            onEmptyAndDamaged(damaged);
         } else if (!fetcherEnded) {
             lanes.needsRest(this, frames.begunBytes());
         } else if (frames.heldBytes() > 0) {
@@ -206,6 +213,19 @@ public final class Lane<T> implements SegmentFetcher.Sink {
         }
         offset = missing.startOffset();
         fetcher.seek(offset);
+        lanes.moved(this);
+        lanes.needsFetch(this);
+    }
+
+    private void onEmptyAndDamaged(DamagedDataException damage) {
+        if (damage.resumeOffset() < 0) {
+            lanes.fail(damage);
+            return;
+        }
+        damaged = null;
+        drop();
+        offset = Math.min(damage.resumeOffset(), endOffset);
+        fetcher = new SegmentFetcher(lanes.resources(), segment(), offset, endOffset, this);
         lanes.moved(this);
         lanes.needsFetch(this);
     }
@@ -247,7 +267,12 @@ public final class Lane<T> implements SegmentFetcher.Sink {
 
     @Override
     public void onFailed(HeadraceException cause) {
-        lanes.fail(cause);
+        if (cause instanceof DamagedDataException damage) {
+            damaged = damage;
+            onNoMore();
+        } else {
+            lanes.fail(cause);
+        }
     }
 
     private void becomeReady() {

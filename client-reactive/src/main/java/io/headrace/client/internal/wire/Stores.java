@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.wire;
 
+import io.headrace.client.DamagedDataException;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.ProtocolException;
@@ -10,6 +11,7 @@ import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.control.StreamMetadataCalls;
 import io.headrace.client.internal.loop.Loop;
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.codecs.wire.DamageNotice;
 import io.headrace.codecs.wire.FailureReply;
 import io.headrace.codecs.wire.FailureReply.AuthTokenCheckFailed;
 import io.headrace.codecs.wire.FailureReply.InvalidEventNumber;
@@ -128,6 +130,11 @@ public final class Stores {
         }
         if (reply instanceof SegmentIsSealed) {
             return new SealedException("the segment " + segment + " is sealed");
+        }
+        DamageNotice damage = DamageNotice.of(segment, reply);
+        if (damage != null) {
+            return new DamagedDataException(
+                    damage.message(), segment, damage.from(), damage.to(), damage.resumeOffset());
         }
         if (reply instanceof AuthTokenCheckFailed && !isTemporary(reply)) {
             return new RejectedException(

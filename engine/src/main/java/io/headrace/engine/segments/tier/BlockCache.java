@@ -34,10 +34,11 @@ public final class BlockCache {
     /**
      * A block in memory.
      *
+     * @param from index of the first valid byte; above 0 only after a damaged range
      * @param chunk that it is a part of
      * @param sequential whether it was read for a reader that goes on from block to block
      */
-    record Block(ByteBuf bytes, Chunk chunk, boolean sequential) {}
+    record Block(ByteBuf bytes, int from, Chunk chunk, boolean sequential) {}
 
     private final MemoryBudget budget;
     private final ByteBufAllocator allocator;

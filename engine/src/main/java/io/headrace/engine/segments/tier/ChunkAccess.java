@@ -10,6 +10,7 @@ import io.headrace.engine.segments.Extents;
 import io.headrace.engine.segments.OwnCommand;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
+import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.ChunkPage;
 import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
@@ -25,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Calls the storage by chunk number and delivers its answers in a turn of the partition. A chunk's name is
- * {@code partition-tag/number-epoch}, with the tag in hexadecimal.
+ * {@code partition-tag/number-epoch}, with the tag in hexadecimal, and with {@link ChunkName#CHECKSUM_SUFFIX} unless
+ * version 0.1.0 wrote it.
  */
 final class ChunkAccess {
     private static final long FIRST_PAUSE_MILLIS = 100;
@@ -86,8 +88,9 @@ final class ChunkAccess {
         return storage().traits().merges();
     }
 
-    boolean mergeConsumesSources() {
-        return storage().traits().mergeConsumesSources();
+    /** Whether a join that has this chunk as a source or target consumes its sources. */
+    boolean mergeConsumesSources(long chunk) {
+        return !chunks.hasChecksums(chunk) && storage().traits().mergeConsumesSources();
     }
 
     /** Message of the last failure. */
@@ -110,7 +113,16 @@ final class ChunkAccess {
     }
 
     private String name(long chunk, long epochOfChunk) {
-        return prefix() + chunk + "-" + epochOfChunk;
+        return prefix() + chunk + "-" + epochOfChunk + (chunks.hasChecksums(chunk) ? ChunkName.CHECKSUM_SUFFIX : "");
+    }
+
+    String name(Chunk chunk) {
+        return name(chunk.number(), chunk.epoch());
+    }
+
+    /** Whether a failed read indicates damage. A chunk that a running join may have consumed is not missing. */
+    boolean isDamage(Chunk chunk, StorageException failure) {
+        return failure.isDamage() && !(mergeConsumesSources(chunk.number()) && chunks.isJoining(chunk.number()));
     }
 
     void identity(Answered<String> done, Failed failed) {

@@ -10,6 +10,7 @@ import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.TierRecord;
 import io.headrace.tiering.ChunkInfo;
+import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.ChunkPage;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -194,6 +195,9 @@ public final class ChunkDeletions {
         String own = name.startsWith(access.prefix())
                 ? name.substring(access.prefix().length())
                 : "";
+        if (own.endsWith(ChunkName.CHECKSUM_SUFFIX)) {
+            own = own.substring(0, own.length() - ChunkName.CHECKSUM_SUFFIX.length());
+        }
         int hyphen = own.indexOf('-');
         if (hyphen < 0) {
             return null;

@@ -16,6 +16,7 @@ import io.headrace.engine.segments.TierRecord;
 import io.headrace.tiering.StorageException.Kind;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -31,6 +32,8 @@ import org.slf4j.LoggerFactory;
  * Joins small chunks that follow each other in a segment into larger ones, one join at a time. Each join is logged before
  * it begins: a storage may consume the sources, so this owner or the next repeats the same join until its outcome is known.
  * Chunks that a former owner or a failed write has left open are sealed, so that they can be joined, too.
+ *
+ * <p>Chunks without checksums are not joined: the result would vouch for data that was never verified.
  */
 final class ChunkJoins {
     private static final Logger LOG = LoggerFactory.getLogger(ChunkJoins.class);
@@ -41,6 +44,14 @@ final class ChunkJoins {
     /** Only this many of a segment's last pieces are looked at. Earlier ones were looked at when they were the last. */
     private static final int LAST_PIECES = 1_024;
 
+    /**
+     * Where every flush makes an object, objects of this size are not joined. A join passes through this process to verify the data,
+     * which would triple the traffic of a busy stream.
+     */
+    private static final int LARGE_OBJECT_BYTES = 4 << 20;
+
+    private static final int MAX_EXCLUDED = 4_096;
+
     private final SegmentsState state;
     private final TierLimits limits;
     private final ChunkAccess access;
@@ -49,6 +60,9 @@ final class ChunkJoins {
 
     /** Segments that have got another whole chunk since they were looked at. */
     private final Set<Segment> candidates = new LinkedHashSet<>();
+
+    /** Sources of joins that met damage. They are left alone, so that later chunks of their segments are still joined. */
+    private final Set<Long> excluded = new HashSet<>();
 
     private boolean busy;
 
@@ -220,6 +234,9 @@ final class ChunkJoins {
 
     private boolean isSmall(Chunk chunk) {
         return chunk.length() <= limits.rolloverBytes() / 2
+                && (access.readableBeforeSeal() || chunk.length() < LARGE_OBJECT_BYTES)
+                && state.chunks().hasChecksums(chunk.number())
+                && !excluded.contains(chunk.number())
                 && !state.chunks().isJoining(chunk.number())
                 && !writer.isOpen(chunk.number());
     }
@@ -242,22 +259,26 @@ final class ChunkJoins {
 
     private void seal(Chunk chunk) {
         busy = true;
-        access.seal(
-                chunk,
-                (length, turn) -> {
-                    busy = false;
-                    backoff.succeeded();
-                    if (state.chunks().growing(chunk.number()) == chunk) {
-                        new TierRecord.ChunkSealed(chunk.number()).logTo(turn);
-                        consider(chunk.segment());
-                    }
-                    // A former owner may have left thousands of them.
-                    tick(turn);
-                },
-                (failure, turn) -> {
-                    busy = false;
-                    backoff.failed(turn.now());
-                });
+        access.seal(chunk, (length, turn) -> sealed(chunk, turn), (failure, turn) -> {
+            if (failure.kind() == Kind.NOT_FOUND) {
+                // A missing chunk cannot grow either. Readers and the scrubber report it.
+                sealed(chunk, turn);
+            } else {
+                busy = false;
+                backoff.failed(turn.now());
+            }
+        });
+    }
+
+    private void sealed(Chunk chunk, Turn<SegmentCommand, SegmentReply> turn) {
+        busy = false;
+        backoff.succeeded();
+        if (state.chunks().growing(chunk.number()) == chunk) {
+            new TierRecord.ChunkSealed(chunk.number()).logTo(turn);
+            consider(chunk.segment());
+        }
+        // A former owner may have left thousands of them.
+        tick(turn);
     }
 
     /** Considers the segment with this number if it is in memory. */
@@ -283,8 +304,16 @@ final class ChunkJoins {
                 (failure, turn) -> {
                     busy = false;
                     backoff.failed(turn.now());
-                    if (isHopeless(failure.kind(), isFirst)) {
+                    if (isHopeless(failure.kind(), isFirst, access.mergeConsumesSources(join.number()))) {
                         new TierRecord.JoinEnded(join.number(), false).logTo(turn);
+                        if (failure.isDamage()) {
+                            if (excluded.size() > MAX_EXCLUDED) {
+                                excluded.clear();
+                            }
+                            join.sources().forEach(source -> excluded.add(source.chunk()));
+                        } else if (failure.kind() == Kind.ALREADY_EXISTS) {
+                            consider(join.segment());
+                        }
                     } else if (!isFirst && said != join.number()) {
                         said = join.number();
                         LOG.warn(
@@ -300,12 +329,12 @@ final class ChunkJoins {
      * @param isFirst whether this was the first attempt: an earlier one may have consumed the sources, or may still do so.
      *     A missing source proves nothing even then: they may have been consumed, and the answer lost below the storage
      */
-    private boolean isHopeless(Kind failure, boolean isFirst) {
+    private static boolean isHopeless(Kind failure, boolean isFirst, boolean consumesSources) {
         return switch (failure) {
             case BAD_REQUEST -> true;
-            case REFUSED -> isFirst || !access.mergeConsumesSources();
-            case ALREADY_EXISTS, NOT_FOUND, INVALID_OFFSET -> !access.mergeConsumesSources();
-            case UNAVAILABLE, FULL, CORRUPT -> false;
+            case REFUSED -> isFirst || !consumesSources;
+            case ALREADY_EXISTS, NOT_FOUND, INVALID_OFFSET, CORRUPT, FULL -> !consumesSources;
+            case UNAVAILABLE -> false;
         };
     }
 }

@@ -6,6 +6,7 @@ import io.headrace.engine.log.LogException;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.Chunk;
+import io.headrace.engine.segments.ChunkDamage;
 import io.headrace.engine.segments.Chunks;
 import io.headrace.engine.segments.Connections;
 import io.headrace.engine.segments.OwnCommand;
@@ -13,6 +14,7 @@ import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentCommand.Read;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.tier.BlockCache.Block;
+import io.headrace.tiering.StorageException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.Unpooled;
@@ -32,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * are fetched ahead, unless other fetches wait.
  *
  * <p>A fetch that fails is repeated until it succeeds, or until nothing refers to the chunk any more: an unreadable chunk
- * is never taken for a missing one.
+ * is never taken for a missing one. If the storage reports damage, the fetch shrinks to the intact bytes around the one that is
+ * wanted. If that byte is damaged in two attempts, the read fails. Damage is not cached, so a restored chunk is readable at once.
  */
 public final class ChunkReads {
     private static final int FETCHES_MAX = 8;
@@ -68,6 +71,7 @@ public final class ChunkReads {
         final Chunk chunk;
         final int block;
         final boolean sequential;
+        final ReadWindow window;
         int count;
 
         /** The blocks that are being filled; empty while nothing is read. */
@@ -76,9 +80,11 @@ public final class ChunkReads {
         final Set<Waiter> waiters = new LinkedHashSet<>();
         final Backoff backoff = ChunkAccess.newBackoff();
 
-        Fetch(Chunk chunk, int block, int count, boolean sequential) {
+        Fetch(Chunk chunk, int offset, int count, boolean sequential) {
             this.chunk = chunk;
-            this.block = block;
+            this.block = offset / BlockCache.BLOCK_BYTES;
+            this.window = new ReadWindow(
+                    chunk, offset, block * BlockCache.BLOCK_BYTES, (long) (block + count) * BlockCache.BLOCK_BYTES);
             this.count = count;
             this.sequential = sequential;
         }
@@ -103,6 +109,9 @@ public final class ChunkReads {
 
     /** Whether reads that have waited are being executed again. They are not counted a second time. */
     private boolean repeats;
+
+    /** Set while the reads that waited for a damaged fetch are executed again. */
+    private @Nullable ChunkDamage damage;
 
     /** Chunk of the last block that was gathered for a sequential reader; null if there is none. */
     private @Nullable Chunk aheadOfChunk;
@@ -147,7 +156,7 @@ public final class ChunkReads {
             int number = at / BlockCache.BLOCK_BYTES;
             int within = at % BlockCache.BLOCK_BYTES;
             Block block = cache.get(BlockCache.key(chunk, number));
-            if (block == null || block.bytes().readableBytes() <= within) {
+            if (block == null || within < block.from() || block.bytes().readableBytes() <= within) {
                 break;
             }
             int count = Math.min(end - at, block.bytes().readableBytes() - within);
@@ -191,7 +200,7 @@ public final class ChunkReads {
         Fetch fetch = fetches.get(BlockCache.key(chunk, block));
         if (fetch == null) {
             boolean sequential = block == 0 || cache.has(BlockCache.key(chunk, block - 1));
-            fetch = fetch(existing(chunk), block, sequential);
+            fetch = fetch(existing(chunk), offset, sequential);
         }
         if (!repeats) {
             misses++;
@@ -208,6 +217,13 @@ public final class ChunkReads {
         fetch.waiters.add(waiter);
         waiting.computeIfAbsent(command.connection(), id -> new LinkedHashSet<>())
                 .add(waiter);
+    }
+
+    /** The damage that the fetch for the current read has found at an offset of a chunk; null if there is none. */
+    public @Nullable ChunkDamage damageAt(long chunk, int offset) {
+        return damage != null && damage.chunk() == chunk && damage.from() <= offset && offset < damage.to()
+                ? damage
+                : null;
     }
 
     /** A connection has ended: gives up its reads. Their fetches go on. */
@@ -275,7 +291,7 @@ public final class ChunkReads {
             next++;
         }
         if (next <= block + BLOCKS_AHEAD / 2 && (long) next * BlockCache.BLOCK_BYTES < chunk.length()) {
-            fetch(chunk, next, true);
+            fetch(chunk, next * BlockCache.BLOCK_BYTES, true);
             readNext();
         }
     }
@@ -285,14 +301,15 @@ public final class ChunkReads {
         return cache.has(key) || fetches.containsKey(key);
     }
 
-    private Fetch fetch(Chunk chunk, int block, boolean sequential) {
+    private Fetch fetch(Chunk chunk, int offset, boolean sequential) {
+        int block = offset / BlockCache.BLOCK_BYTES;
         int most = sequential && queue.isEmpty() ? BLOCKS_AHEAD : 1;
         int last = BlockCache.lastBlock(chunk);
         int count = 1;
         while (count < most && block + count <= last && !isKnown(chunk.number(), block + count)) {
             count++;
         }
-        Fetch fetch = new Fetch(chunk, block, count, sequential);
+        Fetch fetch = new Fetch(chunk, offset, count, sequential);
         for (int i = 0; i < count; i++) {
             fetches.put(BlockCache.key(chunk.number(), block + i), fetch);
         }
@@ -311,16 +328,17 @@ public final class ChunkReads {
                 failed.add(fetch);
                 continue;
             }
-            ByteBuf into = take(fetch, chunk.length() - (int) offset);
+            ByteBuf into = take(fetch, fetch.window.to() - (int) offset);
             if (into == null) {
                 return;
             }
             queue.remove();
             reading++;
+            fetch.window.limit((int) offset + into.capacity());
             access.read(
                     chunk,
-                    (int) offset,
-                    into,
+                    fetch.window.from(),
+                    into.writerIndex(fetch.window.from() - (int) offset),
                     (bytes, turn) -> {
                         bytes.release();
                         loaded(fetch, turn);
@@ -328,10 +346,29 @@ public final class ChunkReads {
                     (failure, turn) -> {
                         reading--;
                         giveBack(fetch);
-                        fetch.backoff.failed(turn.now());
-                        failed.add(fetch);
+                        readFailed(fetch, failure, turn);
                         readNext();
                     });
+        }
+    }
+
+    private void readFailed(Fetch fetch, StorageException failure, Turn<SegmentCommand, SegmentReply> turn) {
+        boolean isDamage = access.isDamage(fetch.chunk, failure);
+        if (isDamage && fetch.window.shrink(failure)) {
+            queue.add(fetch);
+            return;
+        }
+        damage = isDamage ? fetch.window.confirm(failure, access.name(fetch.chunk)) : null;
+        if (damage == null) {
+            // Repeated by a tick, and so only after the storage has proved its identity.
+            fetch.backoff.failed(turn.now());
+            failed.add(fetch);
+            return;
+        }
+        try {
+            end(fetch, turn);
+        } finally {
+            damage = null;
         }
     }
 
@@ -374,7 +411,10 @@ public final class ChunkReads {
         reading--;
         int block = fetch.block;
         for (ByteBuf content : fetch.memory) {
-            cache.put(BlockCache.key(fetch.chunk.number(), block), new Block(content, fetch.chunk, fetch.sequential));
+            int from = Math.max(0, fetch.window.from() - block * BlockCache.BLOCK_BYTES);
+            cache.put(
+                    BlockCache.key(fetch.chunk.number(), block),
+                    new Block(content, from, fetch.chunk, fetch.sequential));
             block++;
         }
         fetch.memory = List.of();

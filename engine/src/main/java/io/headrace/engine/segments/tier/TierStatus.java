@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
+import io.headrace.engine.segments.DamagedRange;
+import java.util.List;
+
 /**
  * State of a partition's work with long-term storage.
  *
@@ -11,6 +14,7 @@ package io.headrace.engine.segments.tier;
  * @param hits reads of chunks that this owner could answer from memory
  * @param misses reads of chunks that had to wait for the storage
  * @param problem what keeps data from being moved, for people; empty if nothing does
+ * @param damage the known damaged ranges, including skipped ones
  */
 public record TierStatus(
         State state,
@@ -20,7 +24,8 @@ public record TierStatus(
         int chunks,
         long hits,
         long misses,
-        String problem) {
+        String problem,
+        List<DamagedRange> damage) {
 
     /** The present state. */
     public enum State {
@@ -36,5 +41,5 @@ public record TierStatus(
         NONE
     }
 
-    public static final TierStatus NEW = new TierStatus(State.STARTING, 0, 0, 0, 0, 0, 0, "");
+    public static final TierStatus NEW = new TierStatus(State.STARTING, 0, 0, 0, 0, 0, 0, "", List.of());
 }

@@ -41,6 +41,7 @@ public final class Tiering {
     private final ChunkDeletions deletions;
     private final ChunkJoins joins;
     private final ChunkReads reads;
+    private final ChunkVerifier verifier;
     private final Backoff backoff = ChunkAccess.newBackoff();
 
     private TierStatus.State phase = TierStatus.State.STARTING;
@@ -63,6 +64,7 @@ public final class Tiering {
         this.writer = new StorageWriter(state, tier.options(), pipelines, access, allocator, recent, this::sealed);
         this.joins = new ChunkJoins(state, tier.options().limits(), access, writer);
         this.deletions = new ChunkDeletions(state.chunks(), access, writer);
+        this.verifier = new ChunkVerifier(state, access, allocator);
         this.reads = new ChunkReads(state.chunks(), access, new BlockCache(tier.blocks(), allocator), execution);
     }
 
@@ -73,6 +75,19 @@ public final class Tiering {
     /** To be used for reads of what is in chunks. */
     public ChunkReads reads() {
         return reads;
+    }
+
+    /** Executes one step of a verification, unless the identity of the storage is unconfirmed. */
+    public void verify(
+            SegmentCommand.Verify command,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        if (isOpen() || phase == TierStatus.State.NONE) {
+            verifier.verify(command, replyTo, turn);
+        } else {
+            replyTo.lost(
+                    "long-term storage is unavailable: " + status(turn.now()).problem());
+        }
     }
 
     public void recovered(Turn<SegmentCommand, SegmentReply> turn) {
@@ -176,6 +191,7 @@ public final class Tiering {
         completions.lost();
         writer.lost();
         reads.lost(reason);
+        verifier.lost(reason);
     }
 
     /** Logs when the storage begins to fail or works again, but not each change of a storage that fails now and then. */
@@ -214,7 +230,8 @@ public final class Tiering {
                 (int) Math.min(state.chunks().count(), Integer.MAX_VALUE),
                 reads.hits(),
                 reads.misses(),
-                problem);
+                problem,
+                state.damage().all());
     }
 
     private void identify() {
@@ -239,6 +256,9 @@ public final class Tiering {
         }
         if (!chunks.storage().equals(identity)) {
             new TierRecord.Storage(turn.random().nextLong(), identity).logTo(turn);
+        }
+        if (!chunks.hasChecksums(chunks.next())) {
+            new TierRecord.ChecksumsEnabled(chunks.next()).logTo(turn);
         }
         enter(TierStatus.State.RUNNING, turn);
     }

@@ -27,7 +27,9 @@
  *       failure the chunk is left as it is, and the data goes into another one.
  *   <li><b>Joins.</b> Small chunks that follow each other are joined, unless the first is larger than all others
  *       together: so bytes are copied a few times at most. A join is logged first, and repeated until its outcome is
- *       known, because HDFS consumes the chunks that it joins.
+ *       known. The storage verifies and copies the data; only a join that version 0.1.0 began on HDFS consumes its sources.
+ *   <li><b>Damage.</b> The storage verifies checksums on every read. {@code ChunkReads} and {@code ChunkVerifier} narrow a
+ *       failure down to the damaged bytes ({@code ReadWindow}) and record them in the partition's {@code DamageTable}.
  *   <li><b>Deletion</b> follows the commit that made a chunk unused. Chunks of earlier epochs that an owner does not
  *       know after recovery are garbage. It finds them by listing, at the beginning and again later, because a former
  *       owner may write on until its log refuses it.

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.client.DamagedDataException;
 import io.headrace.client.Event;
 import io.headrace.client.ReaderOptions;
 import io.headrace.verticles.net.UnsentBytes;
@@ -183,7 +184,14 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
             return Future.succeededFuture();
         }
         long length = event.pointer().length();
-        return large.fetch(event, form).compose(message -> reservation.sent(length, deliver(message)));
+        return large.fetch(event, form).compose(message -> reservation.sent(length, deliver(message)), cause -> {
+            if (cause instanceof DamagedDataException damage && damage.resumeOffset() >= 0) {
+                // The event overlaps a range that an operator has skipped. It uses no permit.
+                add(1);
+                return Future.succeededFuture();
+            }
+            return Future.failedFuture(cause);
+        });
     }
 
     /** Completes also if the connection ends before the peer has taken it. */
@@ -202,7 +210,14 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
 
     @Override
     public void onError(Throwable cause) {
-        context.runOnContext(nothing -> failed(cause));
+        context.runOnContext(nothing -> {
+            if (cause instanceof DamagedDataException) {
+                // A large event before the damage may still be in flight.
+                fetching.onComplete(done -> failed(cause));
+            } else {
+                failed(cause);
+            }
+        });
     }
 
     private void failed(Throwable cause) {

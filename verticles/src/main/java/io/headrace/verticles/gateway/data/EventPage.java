@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.client.DamagedDataException;
 import io.headrace.client.EventReader;
 import io.headrace.verticles.gateway.HttpAnswers;
 import io.headrace.verticles.gateway.data.format.EventJson;
@@ -79,7 +80,12 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
 
     @Override
     public void failed(Throwable cause) {
-        request.fail(Failures.of(cause));
+        if (cause instanceof DamagedDataException && !events.isEmpty()) {
+            // The intact events are delivered first; the request for the next page fails.
+            ended();
+        } else {
+            request.fail(Failures.of(cause));
+        }
     }
 
     private Future<Void> answer() {

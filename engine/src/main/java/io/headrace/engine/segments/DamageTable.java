@@ -1,0 +1,137 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.engine.segments;
+
+import io.headrace.engine.partition.ReplyTo;
+import io.headrace.engine.partition.Turn;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The known damaged ranges of a partition: durable, and free of overlaps. Reads consult the table only after the storage has failed
+ * them, so a restored chunk is readable at once, even if its range was skipped.
+ */
+public final class DamageTable {
+    private static final Logger LOG = LoggerFactory.getLogger(DamageTable.class);
+
+    /** Bounds the snapshot. Further damage still fails reads, but is not listed. */
+    private static final int MAX_RANGES = 16_384;
+
+    private record Key(long segment, long from) {}
+
+    private final TreeMap<Key, DamagedRange> ranges =
+            new TreeMap<>(Comparator.comparingLong(Key::segment).thenComparingLong(Key::from));
+
+    /** Cached result of {@link #all}; null after a change. */
+    private @Nullable List<DamagedRange> listed;
+
+    /** All ranges, ordered by segment and offset. The list is immutable. */
+    public List<DamagedRange> all() {
+        if (listed == null) {
+            listed = List.copyOf(ranges.values());
+        }
+        return listed;
+    }
+
+    /** Returns the range that contains an offset whose chunk is damaged, and logs the range if it is new. */
+    public DamagedRange report(
+            Segment segment, long offset, ChunkDamage damage, Turn<SegmentCommand, SegmentReply> turn) {
+        Extents extents = Objects.requireNonNull(segment.extents);
+        int piece = extents.indexOf(offset);
+        long base = extents.offset(piece) - extents.chunkOffset(piece);
+        long from = Math.max(base + damage.from(), Math.max(extents.offset(piece), segment.startOffset));
+        long to = Math.min(base + damage.to(), extents.end(piece, segment.length));
+        // Known ranges keep their bounds: permission to skip one must not extend to new damage.
+        for (DamagedRange known : overlapping(segment.id, from, to)) {
+            if (known.to() <= offset) {
+                from = known.to();
+            } else if (known.from() > offset) {
+                to = Math.min(to, known.from());
+            } else {
+                return known;
+            }
+        }
+        boolean fits = ranges.size() < MAX_RANGES;
+        for (DamagedRange previous : overlapping(segment.id, from - 1, from)) {
+            if (!previous.skipped() && (previous.cause().equals(damage.cause()) || ranges.size() > MAX_RANGES / 2)) {
+                from = previous.from();
+                fits = true;
+            }
+        }
+        DamagedRange range = new DamagedRange(
+                segment.id, segment.name, from, to, segment.times.eventFrom(to, segment.length), false, damage.cause());
+        if (fits) {
+            new TierRecord.DamageRecorded(range).logTo(turn);
+            turn.afterCommit(() -> LOG.error(
+                    "Segment {} is damaged from offset {} to {}: {}",
+                    range.segment(),
+                    range.from(),
+                    range.to(),
+                    range.cause()));
+        }
+        return range;
+    }
+
+    /** Clears any damage between two offsets, which have been read successfully. */
+    public void verified(long segment, long from, long to, Turn<SegmentCommand, SegmentReply> turn) {
+        if (!overlapping(segment, from, to).isEmpty()) {
+            new TierRecord.DamageCleared(segment, from, to).logTo(turn);
+        }
+    }
+
+    void skip(
+            Segment segment,
+            SegmentCommand.SkipDamage command,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        DamagedRange range = ranges.get(new Key(segment.id, command.from()));
+        if (range == null || range.to() != command.to()) {
+            turn.reply(
+                    replyTo,
+                    new SegmentReply.BadArgument("segment " + segment.name + " has no damaged range from "
+                            + command.from() + " to " + command.to() + "; list the ranges again"));
+            return;
+        }
+        if (!range.skipped()) {
+            new TierRecord.DamageRecorded(range.asSkipped()).logTo(turn);
+        }
+        turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
+    }
+
+    /** Adds a range in place of any that it overlaps. Called only to apply a record or restore a snapshot, like {@link #remove}. */
+    void put(DamagedRange range) {
+        remove(range.segmentId(), range.from(), range.to());
+        ranges.put(new Key(range.segmentId(), range.from()), range);
+        listed = null;
+    }
+
+    void remove(long segment, long from, long to) {
+        for (DamagedRange range : overlapping(segment, from, to)) {
+            ranges.remove(new Key(segment, range.from()));
+            listed = null;
+            if (range.from() < from) {
+                put(range.withOffsets(range.from(), from));
+            }
+            if (range.to() > to) {
+                put(range.withOffsets(to, range.to()));
+            }
+        }
+    }
+
+    private List<DamagedRange> overlapping(long segment, long from, long to) {
+        if (ranges.isEmpty()) {
+            return List.of();
+        }
+        Key start = new Key(segment, from);
+        return ranges
+                .subMap(Objects.requireNonNullElse(ranges.floorKey(start), start), new Key(segment, to))
+                .values()
+                .stream()
+                .filter(range -> range.segmentId() == segment && range.to() > from)
+                .toList();
+    }
+}

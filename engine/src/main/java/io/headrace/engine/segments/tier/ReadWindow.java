@@ -1,0 +1,78 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.engine.segments.tier;
+
+import io.headrace.engine.segments.Chunk;
+import io.headrace.engine.segments.ChunkDamage;
+import io.headrace.tiering.StorageException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a chunk that is read to obtain one wanted byte. If the read meets damage, the window shrinks until it either avoids
+ * the damage or shows that the wanted byte itself is damaged.
+ */
+final class ReadWindow {
+    private final Chunk chunk;
+    private final int wanted;
+    private int from;
+    private int to;
+
+    /** Recorded length of the chunk when the read began. A failure says nothing about data that was appended later. */
+    private final int length;
+
+    private boolean suspected;
+
+    ReadWindow(Chunk chunk, int wanted, int from, long to) {
+        this.chunk = chunk;
+        this.wanted = wanted;
+        this.from = from;
+        this.length = chunk.length();
+        this.to = (int) Math.min(to, length);
+    }
+
+    int from() {
+        return from;
+    }
+
+    int to() {
+        return to;
+    }
+
+    /** Ends the window at an offset, unless it ends earlier. */
+    void limit(int end) {
+        to = Math.min(to, end);
+    }
+
+    /** Shrinks the window after a failure that reported damage. Returns false if the damage includes the wanted byte. */
+    boolean shrink(StorageException failure) {
+        int size = to - from;
+        if (failure.damagedFrom() > wanted) {
+            to = (int) Math.min(to, failure.damagedFrom());
+        } else if (failure.damagedFrom() >= 0 && failure.damagedTo() <= wanted) {
+            from = (int) Math.max(from, failure.damagedTo());
+        } else if (failure.damagedFrom() < 0 && failure.kind() != StorageException.Kind.NOT_FOUND) {
+            limit((wanted / BlockCache.BLOCK_BYTES + 1) * BlockCache.BLOCK_BYTES);
+        }
+        return to - from < size;
+    }
+
+    /** Returns the damage if the wanted byte has failed before; else null, since bytes can also be corrupted in transit. */
+    @Nullable
+    ChunkDamage confirm(StorageException failure, String name) {
+        if (!suspected) {
+            suspected = true;
+            return null;
+        }
+        if (failure.damagedFrom() >= 0) {
+            return new ChunkDamage(
+                    chunk.number(),
+                    (int) failure.damagedFrom(),
+                    (int) Math.min(length, failure.damagedTo()),
+                    String.valueOf(failure.getMessage()));
+        }
+        return switch (failure.kind()) {
+            case NOT_FOUND -> new ChunkDamage(chunk.number(), 0, length, "chunk " + name + " is missing");
+            case INVALID_OFFSET -> new ChunkDamage(chunk.number(), from, length, "chunk " + name + " is truncated");
+            default -> new ChunkDamage(chunk.number(), from, to, "chunk " + name + " is corrupt");
+        };
+    }
+}

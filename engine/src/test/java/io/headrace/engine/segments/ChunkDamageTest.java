@@ -1,0 +1,180 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.engine.segments;
+
+import static io.headrace.engine.segments.TieredPartition.FIRST;
+import static io.headrace.engine.segments.TieredPartition.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.engine.segments.tier.TierStatus;
+import io.headrace.tiering.ChunkStorage;
+import io.headrace.tiering.ChunkStorages;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A partition over chunk files that are damaged and restored. */
+class ChunkDamageTest {
+    private static final int APPEND = 100_000;
+
+    @TempDir
+    Path directory;
+
+    private ChunkStorage storage;
+    private TieredPartition partition;
+    private Path file;
+    private byte[] backup;
+
+    /** One chunk with five flushes, and a chunk of another segment. */
+    @BeforeEach
+    void writeChunks() throws IOException {
+        storage = ChunkStorages.open(directory.toUri());
+        partition = TieredPartition.inLockstep(storage, TieredPartition.OPTIONS);
+        partition.openBoth();
+        for (int i = 0; i < 5; i++) {
+            flush(FIRST, APPEND);
+        }
+        file = files().get(0);
+        flush(SECOND, 5 * APPEND);
+        partition.crash();
+        backup = Files.readAllBytes(file);
+    }
+
+    @AfterEach
+    void close() {
+        partition.close();
+        storage.close();
+    }
+
+    private void flush(String segment, int bytes) {
+        partition.append(segment, bytes);
+        partition.status = TierStatus.NEW;
+        partition.untilFlushed();
+    }
+
+    private List<Path> files() throws IOException {
+        try (Stream<Path> all = Files.walk(directory)) {
+            return all.filter(path -> path.toString().endsWith(".rec")).sorted().toList();
+        }
+    }
+
+    private void replace(byte[] content) throws IOException {
+        Files.deleteIfExists(file);
+        Files.write(file, content);
+    }
+
+    private void flipBitOfSecondFlush() throws IOException {
+        byte[] content = backup.clone();
+        content[APPEND + 500] ^= 8;
+        replace(content);
+    }
+
+    /** Reads intact data from the start until a read fails. */
+    private DamagedRange readUntilDamage() {
+        int at = 0;
+        while (true) {
+            Rig.Answer answer = partition.ask(new SegmentCommand.Read(FIRST, at, 1 << 20, Rig.CONNECTION));
+            if (answer.reply instanceof SegmentReply.Damaged damaged) {
+                assertThat(damaged.range().from()).isEqualTo(at);
+                return damaged.range();
+            }
+            byte[] data = Objects.requireNonNull(answer.data);
+            assertThat(Arrays.mismatch(data, Arrays.copyOfRange(partition.expected(FIRST), at, at + data.length)))
+                    .isEqualTo(-1);
+            at += data.length;
+        }
+    }
+
+    private List<DamagedRange> listed() {
+        return ((SegmentReply.DamageList) Objects.requireNonNull(partition.ask(new SegmentCommand.ListDamage()).reply))
+                .ranges();
+    }
+
+    /** Verifies the partition and returns the number of intact bytes. */
+    private long verify() {
+        partition.untilFlushed();
+        long intact = 0;
+        SegmentReply.Verified step = new SegmentReply.Verified(0, 0, 0, 0, 0);
+        do {
+            step = (SegmentReply.Verified) Objects.requireNonNull(
+                    partition.ask(new SegmentCommand.Verify(step.segmentId(), step.offset())).reply);
+            intact += step.intactBytes();
+        } while (step.segmentId() != 0);
+        return intact;
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "flip, 100000, 200000",
+        "truncate, 300000, 500000",
+        "empty, 0, 500000",
+        "delete, 0, 500000",
+        "swap, 0, 500000"
+    })
+    void failsOnlyDamagedRangeUntilChunkIsRestored(String fault, int from, int to) throws IOException {
+        switch (fault) {
+            case "flip" -> flipBitOfSecondFlush();
+            case "truncate" -> replace(Arrays.copyOf(backup, 350_000));
+            case "empty" -> replace(new byte[0]);
+            case "swap" -> replace(Files.readAllBytes(files().get(1)));
+            default -> Files.delete(file);
+        }
+
+        DamagedRange range = readUntilDamage();
+        assertThat(range.from()).isEqualTo(from);
+        assertThat(range.to()).isEqualTo(to);
+        assertThat(range.cause()).contains(file.getFileName().toString());
+        partition.check(FIRST, to);
+        partition.check(SECOND, 0);
+        assertThat(readUntilDamage()).isEqualTo(range);
+        assertThat(verify()).isEqualTo(10 * APPEND - (to - from));
+        assertThat(listed()).containsExactly(range);
+
+        replace(backup);
+        partition.check(FIRST, 0);
+        assertThat(verify()).isEqualTo(10 * APPEND);
+        assertThat(listed()).isEmpty();
+    }
+
+    @Test
+    void skipSurvivesCrashAndDoesNotExtendToNewDamage() throws IOException {
+        flipBitOfSecondFlush();
+        verify();
+        assertThat(partition.ask(new SegmentCommand.SkipDamage(FIRST, 0, APPEND)).reply)
+                .isInstanceOf(SegmentReply.BadArgument.class);
+        partition.ask(new SegmentCommand.SkipDamage(FIRST, APPEND, 2 * APPEND));
+        partition.crash();
+        assertThat(readUntilDamage().skipped()).isTrue();
+        assertThat(readUntilDamage().resumeOffset() % APPEND).isZero();
+
+        Files.delete(file);
+        verify();
+        assertThat(listed()).extracting(DamagedRange::skipped).containsExactly(false, true, false);
+
+        partition.ask(new SegmentCommand.Truncate(FIRST, 3 * APPEND));
+        assertThat(listed()).extracting(DamagedRange::from).containsExactly(3L * APPEND);
+        partition.ask(new SegmentCommand.Delete(FIRST));
+        assertThat(listed()).isEmpty();
+    }
+
+    @Test
+    void retriesWhileStorageIsUnmounted(@TempDir Path elsewhere) throws IOException {
+        partition.untilFlushed();
+        Path away = Files.move(directory, elsewhere.resolve("away"));
+        Rig.Answer read = partition.begin(new SegmentCommand.Read(FIRST, 0, 10, Rig.CONNECTION));
+        partition.until("the storage fails", () -> partition.status.state() == TierStatus.State.FAILING);
+        Files.move(away, directory);
+        partition.until("the read is answered", () -> !read.isPending());
+        assertThat(read.data).hasSize(10);
+        assertThat(listed()).isEmpty();
+    }
+}
