@@ -29,6 +29,11 @@ function Weight({ node, weight, again }) {
   )
 }
 
+function State({ health: { status, problems = [] } }) {
+  const text = problems.length === 0 ? status : `${status}, ${plural(problems.length, 'problem')}`
+  return text === 'ready' ? text : <span class="problem">{text}</span>
+}
+
 function Nodes({ of, again, me }) {
   const { weights = {}, moves = {} } = of[0].health.cluster
   const left = Object.entries(moves)
@@ -39,7 +44,7 @@ function Nodes({ of, again, me }) {
         cells: [
           node,
           ...(health
-            ? [health.status === 'ready' ? 'ready' : <span class="problem">{health.status}</span>, count(health.store.connections), bytes(health.longTermStorage.waitingBytes)]
+            ? [<State health={health} />, count(health.store.connections), bytes(health.longTermStorage.waitingBytes)]
             : [<span class="problem">{problem}</span>, '', '']),
           weights[node],
           health ? <Partitions of={health.partitions} /> : '',

@@ -13,6 +13,10 @@ const last = values => values?.at(-1) ?? 0
 
 /** What is wrong with a node. */
 function ofNode(health, bad, note) {
+  const shownBelow = ['disk_failing', 'checkpoint_failing', health.longTermStorage?.problem && 'storage_fails']
+  const problems = (health.problems ?? []).filter(({ kind }) => !shownBelow.includes(kind))
+  problems.forEach(({ subject, message, remedy }) =>
+    bad(`${subject}: ${message}.`, `${remedy[0].toUpperCase()}${remedy.slice(1)}.`, { command: './headrace doctor' }))
   const waiting = Object.entries(health.partitions ?? {}).filter(([, state]) => state !== 'serving')
   if (waiting.length > 0) {
     bad(`${plural(waiting.length, 'partition does', 'partitions do')} not serve yet: ${waiting.map(([name, state]) => `${name} is ${state}`).join(', ')}.`,

@@ -1,10 +1,14 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
+import io.headrace.server.cli.session.HttpQueries;
 import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.OutputRow;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -12,27 +16,46 @@ import picocli.CommandLine.Mixin;
 final class TierCommand {
     private TierCommand() {}
 
-    @Command(name = "tier", description = "Shows long-term storage: its address, how much data waits for it, and why.")
+    @Command(
+            name = "tier",
+            description = "Shows long-term storage: its address, how much data waits for it on each node, and why.")
     static void tier(@Mixin ServerOptions connection) {
-        JsonObject tier = connection.http().get("/health").getJsonObject("longTermStorage");
+        HttpQueries http = connection.http();
+        JsonObject health = http.get("/health");
+        JsonArray nodes = health.getJsonObject("cluster", new JsonObject()).getJsonArray("nodes", new JsonArray());
+        if (nodes.size() < 2) {
+            connection.printer().show(describe(new OutputRow(), health));
+            return;
+        }
+        List<OutputRow> rows = new ArrayList<>();
+        for (Object node : nodes) {
+            JsonObject other = http.get("/health?node=" + node);
+            if (!node.equals(other.getJsonObject("cluster", new JsonObject()).getString("node"))) {
+                throw CommandException.failed(other.getString(
+                        "detail", "cannot query node " + node + ": pass a node with the gateway role as --http"));
+            }
+            rows.add(describe(new OutputRow().with("node", node), other));
+        }
+        connection.printer().list(rows, "no nodes");
+    }
+
+    private static OutputRow describe(OutputRow row, JsonObject health) {
+        JsonObject tier = health.getJsonObject("longTermStorage");
         if (tier == null) {
             throw CommandException.failed(
                     "the server does not say how its long-term storage is; is it of this version?");
         }
         String problem = tier.getString("problem", "");
-        connection
-                .printer()
-                .show(new OutputRow()
-                        .with("address", tier.getString("address"))
-                        .with("state", tier.getString("state"))
-                        .withBytes("logBytes", tier.getLong("logBytes"))
-                        .withBytes("staysInLogBytes", tier.getLong("staysInLogBytes"))
-                        .withBytes("waitingBytes", tier.getLong("waitingBytes"))
-                        .withBytes("mostWaitingBytes", tier.getLong("mostWaitingBytes"))
-                        .with("waitingSeconds", tier.getLong("waitingSeconds"))
-                        .with("writersWait", tier.getBoolean("writersWait"), yes(tier.getBoolean("writersWait", false)))
-                        .with("chunks", tier.getInteger("chunks"))
-                        .with("problem", problem, problem.isEmpty() ? "none" : problem));
+        return row.with("address", tier.getString("address"))
+                .with("state", tier.getString("state"))
+                .withBytes("logBytes", tier.getLong("logBytes"))
+                .withBytes("staysInLogBytes", tier.getLong("staysInLogBytes"))
+                .withBytes("waitingBytes", tier.getLong("waitingBytes"))
+                .withBytes("mostWaitingBytes", tier.getLong("mostWaitingBytes"))
+                .with("waitingSeconds", tier.getLong("waitingSeconds"))
+                .with("writersWait", tier.getBoolean("writersWait"), yes(tier.getBoolean("writersWait", false)))
+                .with("chunks", tier.getInteger("chunks"))
+                .with("problem", problem, problem.isEmpty() ? "none" : problem);
     }
 
     private static String yes(boolean value) {

@@ -3,14 +3,17 @@ package io.headrace.server.debug;
 
 import io.headrace.server.doctor.Doctor;
 import io.headrace.server.settings.Settings;
+import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.gateway.HttpAnswers;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * Answers {@code GET /v1/doctor} with what {@code headrace doctor} finds about the machine, the disk and the cluster of this server. An
@@ -21,24 +24,27 @@ public final class DoctorRoute {
 
     private final Vertx vertx;
     private final Doctor doctor;
+    private final Supplier<List<ReportedProblem>> problems;
     private Future<JsonObject> latest = Future.failedFuture("nobody has asked yet");
     private long askedNanos;
 
-    private DoctorRoute(Vertx vertx, Settings settings) {
+    private DoctorRoute(Vertx vertx, Settings settings, Supplier<List<ReportedProblem>> problems) {
+        this.problems = problems;
         this.vertx = vertx;
         this.doctor = new Doctor(settings, Optional.empty());
     }
 
-    /** Adds the route. */
-    public static void mount(Router router, Vertx vertx, Settings settings) {
-        router.get("/v1/doctor").handler(new DoctorRoute(vertx, settings)::answer);
+    /** Adds the route; for {@code problems} see {@link Doctor#examineFromInside}. */
+    public static void mount(Router router, Vertx vertx, Settings settings, Supplier<List<ReportedProblem>> problems) {
+        router.get("/v1/doctor").handler(new DoctorRoute(vertx, settings, problems)::answer);
     }
 
     private void answer(RoutingContext context) {
         long now = System.nanoTime();
         if (latest.failed() || (latest.isComplete() && now - askedNanos > FRESH_NANOS)) {
             askedNanos = now;
-            latest = vertx.executeBlocking(() -> doctor.examineFromInside().toJson(Secrets::masked), false);
+            latest = vertx.executeBlocking(
+                    () -> doctor.examineFromInside(problems.get()).toJson(Secrets::masked), false);
         }
         latest.onSuccess(json -> HttpAnswers.json(context.request(), 200, json)).onFailure(context::fail);
     }

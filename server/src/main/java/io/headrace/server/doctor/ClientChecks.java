@@ -4,7 +4,10 @@ package io.headrace.server.doctor;
 import io.headrace.server.cli.session.CommandLogin;
 import io.headrace.server.settings.Settings;
 import io.headrace.verticles.net.Endpoint;
+import io.vertx.grpc.client.InvalidStatusException;
+import io.vertx.grpc.common.GrpcStatus;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -44,6 +47,24 @@ final class ClientChecks {
                     "is that the --" + Settings.CONTROLLER_PORT.name()
                             + " of the server? With access control it wants --trust and"
                             + " an administrator as --user. Its log says what it makes of this");
+        }
+    }
+
+    /** Asks a controller for the problems that its server or cluster reports. */
+    static void health(Endpoint controller, Optional<CommandLogin> login, Findings to) throws InterruptedException {
+        try (ControllerCalls calls = new ControllerCalls(controller, login)) {
+            to.reported(calls.problems());
+        } catch (ExecutionException | TimeoutException e) {
+            if (e.getCause() instanceof InvalidStatusException status
+                    && status.actualStatus() == GrpcStatus.UNIMPLEMENTED) {
+                to.warning("health", "this server is too old to list its problems", "read its /health");
+            } else if (to.isHealthy()) {
+                to.problem(
+                        "health",
+                        "cannot list the problems of " + controller + ": "
+                                + Objects.requireNonNullElse(e.getCause(), e),
+                        "read its /health; with access control, pass an administrator as --user");
+            }
         }
     }
 

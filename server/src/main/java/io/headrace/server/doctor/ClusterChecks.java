@@ -5,6 +5,7 @@ import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.bookkeeper.UsedQuorums;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.server.cli.session.CommandLogin;
+import io.headrace.server.node.ClusterProblems;
 import io.headrace.server.settings.Quorums;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
@@ -30,6 +31,7 @@ final class ClusterChecks {
 
     private final Settings settings;
     private final Optional<ProcessCertificate> certificate;
+    private Optional<String> clusterId = Optional.empty();
 
     ClusterChecks(Settings settings, Optional<ProcessCertificate> certificate) {
         this.settings = settings;
@@ -49,6 +51,7 @@ final class ClusterChecks {
                 joined(server, to);
             }
             Optional<ClusterFacts> facts = admin.facts();
+            clusterId = facts.map(ClusterFacts::id);
             Optional<Quorums> used = facts.isEmpty() ? Optional.empty() : used(zooKeeper);
             bookies(admin.bookies(), quorums(used, to), to);
             missing(admin.missingBookies(), to);
@@ -64,6 +67,7 @@ final class ClusterChecks {
             Optional<CommandLogin> login = certificate.map(own -> CommandLogin.trusting(own.authority()));
             nodes.values().forEach(node -> node(node, nodes.size(), login, to));
             new TreeMap<>(admin.reports()).forEach((id, noticed) -> noticed(id, noticed, to));
+            to.reported(ClusterProblems.collect(admin));
             return !nodes.isEmpty();
         } catch (ClusterException e) {
             to.problem("ZooKeeper", String.valueOf(e.getMessage()), "look at its log");
@@ -72,15 +76,15 @@ final class ClusterChecks {
     }
 
     /**
-     * Checks that long-term storage is named. If nodes run, it is only a warning when it is not: whoever starts another
+     * Checks that long-term storage is named and readable. If nodes run, a missing name is only a warning: whoever starts another
      * node must name it, whoever only examines the cluster need not.
      */
     void storage(boolean hasNodes, Findings to) {
-        String check = "long-term storage";
+        String check = StorageCheck.NAME;
         String advice = "name one that all nodes share with --" + Settings.TIER2.name();
         URI tier = settings.get(Settings.TIER2).orElse(Settings.NO_TIER2);
         if (!tier.equals(Settings.NO_TIER2)) {
-            to.ok(check, "it is " + tier);
+            StorageCheck.run(tier, clusterId, to);
         } else if (hasNodes) {
             to.warning(check, "none is named, and a node that is to be started needs it", advice);
         } else {

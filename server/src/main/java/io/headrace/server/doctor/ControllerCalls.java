@@ -3,11 +3,14 @@ package io.headrace.server.doctor;
 
 import com.google.protobuf.Message;
 import io.headrace.codecs.control.NodeUri;
+import io.headrace.codecs.control.ProblemsRequest;
+import io.headrace.codecs.control.ProblemsResponse;
 import io.headrace.codecs.control.SegmentId;
 import io.headrace.codecs.control.ServerRequest;
 import io.headrace.codecs.control.ServerResponse;
 import io.headrace.codecs.control.StreamInfo;
 import io.headrace.server.cli.session.CommandLogin;
+import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientOptions;
@@ -65,6 +68,16 @@ final class ControllerCalls implements AutoCloseable {
                 .setStreamInfo(StreamInfo.newBuilder().setScope(scope).setStream(stream))
                 .build();
         return endpoint(call("getURI", segment, NodeUri.getDefaultInstance()));
+    }
+
+    /** The problems of the server, or of all nodes of its cluster. */
+    List<ReportedProblem> problems() throws ExecutionException, TimeoutException, InterruptedException {
+        return call("listProblems", ProblemsRequest.getDefaultInstance(), ProblemsResponse.getDefaultInstance())
+                .getProblemsList()
+                .stream()
+                .map(entry ->
+                        new ReportedProblem(entry.getKind(), entry.getSubject(), entry.getMessage(), entry.getRemedy()))
+                .toList();
     }
 
     private static Endpoint endpoint(NodeUri node) {

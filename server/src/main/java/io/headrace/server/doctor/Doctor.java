@@ -6,8 +6,10 @@ import io.headrace.server.StartException;
 import io.headrace.server.cli.session.CommandLogin;
 import io.headrace.server.node.ClusterSecurity;
 import io.headrace.server.settings.Settings;
+import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.net.Endpoint;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /** Runs all checks, each after those of what it depends on. */
@@ -44,17 +46,30 @@ public final class Doctor {
         }
         if (zooKeeper.isPresent()) {
             cluster(zooKeeper.get(), findings);
+            return findings;
         }
+        if (controller.isPresent()) {
+            ClientChecks.health(controller.get(), login, findings);
+        }
+        settings.get(Settings.TIER2)
+                .filter(address -> !address.equals(Settings.NO_TIER2))
+                .ifPresent(address -> StorageCheck.run(address, Optional.empty(), findings));
         return findings;
     }
 
-    /** Looks at what a server sees of its machine and cluster while it runs with these settings. Blocks for seconds. */
-    public Findings examineFromInside() throws InterruptedException {
+    /**
+     * Checks the machine and the cluster of a running server. Blocks for seconds.
+     *
+     * @param problems those of a single server; the problems of a cluster are read from ZooKeeper
+     */
+    public Findings examineFromInside(List<ReportedProblem> problems) throws InterruptedException {
         Findings findings = examineProcess(settings);
         DirectoryChecks.run(settings.get(Settings.DATA), findings);
         Optional<String> zooKeeper = settings.get(Settings.ZOOKEEPER);
         if (zooKeeper.isPresent()) {
             cluster(zooKeeper.get(), findings);
+        } else {
+            findings.reported(problems);
         }
         return findings;
     }

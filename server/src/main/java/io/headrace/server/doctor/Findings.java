@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.doctor;
 
+import io.headrace.verticles.cluster.ReportedProblem;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -24,6 +25,14 @@ public final class Findings {
 
     void problem(String check, String found, String advice) {
         all.add(new Finding(Finding.Level.PROBLEM, check, found, advice));
+    }
+
+    /** Adds the problems that running servers report. */
+    void reported(List<ReportedProblem> problems) {
+        if (problems.isEmpty()) {
+            ok("health", "no server reports a problem");
+        }
+        problems.forEach(problem -> problem(problem.subject(), problem.message(), problem.remedy()));
     }
 
     /** In the order in which they were found. */

@@ -4,11 +4,14 @@ package io.headrace.server.launch;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.bookkeeper.LostBookie;
 import io.headrace.server.cli.text.CommandException;
+import io.headrace.server.health.Problem;
+import io.headrace.server.node.ClusterProblems;
 import io.headrace.server.node.Moves;
 import io.headrace.verticles.cluster.Clocks;
 import io.headrace.verticles.cluster.ClusterFacts;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
+import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import java.io.PrintStream;
@@ -40,7 +43,7 @@ public final class ClusterCommands {
         this.out = out;
     }
 
-    /** Prints the live nodes and the partitions of each. */
+    /** Prints the live nodes, the partitions of each, and their problems. */
     public void status() throws InterruptedException {
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, MILLIS)) {
             ClusterFacts facts = facts(admin);
@@ -53,12 +56,20 @@ public final class ClusterCommands {
             new TreeMap<>(view.nodes()).values().forEach(node -> print(node, owned.getOrDefault(node.id(), List.of())));
             int partitions = facts.segmentsPartitions() + facts.streamsPartitions();
             out.printf("%n%d of %d partitions have an owner%n", view.owners().size(), partitions);
+            List<ReportedProblem> problems = ClusterProblems.collect(admin);
+            long unavailable = problems.stream()
+                    .filter(problem -> problem.kind().equals(Problem.Kind.PARTITION_UNAVAILABLE.label()))
+                    .count();
+            if (unavailable > 0) {
+                out.printf("%d of them not serving%n", unavailable);
+            }
             int moves = misplaced(facts, view).size();
             if (moves > 0) {
                 out.printf("%d of them are not where they should be%n", moves);
             }
             new TreeMap<>(view.nodes()).values().forEach(this::printRefused);
             new TreeMap<>(admin.reports()).forEach(this::print);
+            problems.forEach(problem -> out.printf("problem: %s: %s%n", problem.subject(), problem.message()));
         }
     }
 

@@ -39,6 +39,7 @@ import io.headrace.verticles.net.Endpoint;
 import io.headrace.verticles.net.Reach;
 import io.headrace.verticles.wire.Transit;
 import io.headrace.verticles.wire.WireNode;
+import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.headrace.verticles.zookeeper.SessionFile;
 import io.headrace.verticles.zookeeper.ZooKeeperRegistry;
 import io.vertx.core.Vertx;
@@ -159,6 +160,7 @@ public final class ClusterNode {
         ClusterWatch watch = watch(vertx, self.node(), counts, all.state, registry);
         Health health = new Health(host, wire.counters(), Optional.empty(), tier2, Optional.of(watch));
         health.watch(checkpoints);
+        watch.reportProblems(health::reportedProblems);
         metrics.health(health);
         metrics.partitions(host);
         metrics.logs(logs::numbers);
@@ -221,6 +223,11 @@ public final class ClusterNode {
     private int controller(Vertx vertx, AllPartitions all, NodeMetrics metrics) throws InterruptedException {
         ControlVerticle control = faces.controller(vertx, all.streams, all.state);
         metrics.controller(control.counters(), control.mirrored());
+        control.reportProblems(() -> {
+            try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, sessionMillis)) {
+                return ClusterProblems.collect(admin);
+            }
+        });
         return control.port();
     }
 
@@ -245,7 +252,7 @@ public final class ClusterNode {
         return (router, login) -> {
             own.mount(router, login);
             NodeRelay.mount(router, vertx, node, all.state::httpOf, security);
-            DoctorRoute.mount(router, vertx, settings);
+            DoctorRoute.mount(router, vertx, settings, List::of);
             WeightRoute.mount(router, vertx, zooKeeper);
         };
     }

@@ -5,6 +5,7 @@ import io.headrace.verticles.cluster.Clocks;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.NodeReport;
+import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
@@ -67,6 +68,8 @@ final class ClusterWatch {
     private final LongSupplier clock;
     private final Map<String, Integer> failures = new ConcurrentHashMap<>();
     private int looksLeft;
+    private List<ReportedProblem> problems = List.of();
+    private volatile Supplier<List<ReportedProblem>> problemSource = List::of;
     private volatile Map<String, String> unreachable = Map.of();
     private volatile long aheadMillis;
 
@@ -96,6 +99,11 @@ final class ClusterWatch {
         this.clock = clock;
     }
 
+    /** Includes the problems of this node in its reports. The source must not block. */
+    void reportProblems(Supplier<List<ReportedProblem>> source) {
+        problemSource = source;
+    }
+
     /** Tries to reach all other nodes, and reports. Succeeds when that has been done; calls must not overlap. */
     Future<Void> look() {
         Map<String, String> found = new ConcurrentHashMap<>();
@@ -108,7 +116,9 @@ final class ClusterWatch {
         });
         failures.keySet().retainAll(nodes.keySet());
         return Future.all(attempts).<Void>mapEmpty().onSuccess(done -> {
-            boolean isNew = !found.equals(unreachable);
+            List<ReportedProblem> current = problemSource.get();
+            boolean isNew = !found.equals(unreachable) || !current.equals(problems);
+            problems = current;
             tell(found);
             if (isNew || looksLeft-- == 0) {
                 looksLeft = SILENT_LOOKS;
@@ -146,7 +156,7 @@ final class ClusterWatch {
 
     private void report() {
         long before = clock.getAsLong();
-        reports.write(new NodeReport(before, unreachable), written -> {
+        reports.write(new NodeReport(before, unreachable, problems), written -> {
             // ZooKeeper wrote the report between these two moments.
             compareClocks((before + clock.getAsLong()) / 2 - written);
         });

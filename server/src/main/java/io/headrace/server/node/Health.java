@@ -29,6 +29,7 @@ public final class Health {
     public static final long SILENT_SECONDS = 10;
 
     private static final int MAX_REPORTED_PER_KIND = 32;
+    private static final int SLOW_RECOVERY_SECONDS = 10;
 
     private final PartitionHost host;
     private final WireCounters store;
@@ -110,10 +111,12 @@ public final class Health {
     private static void addPartitionProblems(HostedPartition<?, ?> partition, List<Problem> problems) {
         partition
                 .failure()
-                .ifPresent(cause -> problems.add(new Problem(
-                        Problem.Kind.PARTITION_UNAVAILABLE,
-                        partition.name(),
-                        Objects.requireNonNullElse(cause.getMessage(), cause.toString()))));
+                .map(cause -> Objects.requireNonNullElse(cause.getMessage(), cause.toString()))
+                .or(() -> partition.openingTime().toSeconds() < SLOW_RECOVERY_SECONDS
+                        ? Optional.empty()
+                        : Optional.of("recovery has been running for more than " + SLOW_RECOVERY_SECONDS + " s"))
+                .ifPresent(reason ->
+                        problems.add(new Problem(Problem.Kind.PARTITION_UNAVAILABLE, partition.name(), reason)));
         String checkpointProblem = partition.sample().checkpointProblem();
         if (!checkpointProblem.isEmpty()) {
             problems.add(new Problem(Problem.Kind.CHECKPOINT_FAILING, partition.name(), checkpointProblem));

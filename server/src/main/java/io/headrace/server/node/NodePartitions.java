@@ -16,12 +16,14 @@ import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamsOptions;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.LongTermStorage;
+import io.headrace.verticles.cluster.ClusterFacts;
 import io.headrace.verticles.host.Partitions;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** The partitions of both kinds, and how each is opened: the same for a server alone as for a node of a cluster. */
 public final class NodePartitions {
@@ -75,6 +77,14 @@ public final class NodePartitions {
 
     public List<String> streamsNames() {
         return streamsNames(streams.count());
+    }
+
+    /** The names of all partitions of a cluster. */
+    public static List<String> names(ClusterFacts facts) {
+        return Stream.concat(
+                        segmentsNames(facts.segmentsPartitions()).stream(),
+                        streamsNames(facts.streamsPartitions()).stream())
+                .toList();
     }
 
     private static List<String> names(String kind, int count) {

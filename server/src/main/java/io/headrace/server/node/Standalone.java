@@ -132,6 +132,7 @@ public final class Standalone {
         Health health = new Health(host, node.counters(), Optional.of(journal), tier2, Optional.empty());
         NodeMetrics metrics = new NodeMetrics();
         health.watch(checkpoints);
+        control.reportProblems(health::reportedProblems);
         metrics.health(health);
         metrics.partitions(host);
         metrics.logs(journal.logs()::numbers);
@@ -145,7 +146,7 @@ public final class Standalone {
         Faces.Routes gateway = faces.gateway(vertx, client, streams);
         int httpPort = faces.http(vertx, health::report, metrics.metrics(), (router, login) -> {
             gateway.mount(router, login);
-            DoctorRoute.mount(router, vertx, settings);
+            DoctorRoute.mount(router, vertx, settings, health::reportedProblems);
         });
         opener.awaitServing(RECOVERY_LIMIT);
         tier2.awaitKnown();

@@ -4,11 +4,17 @@ package io.headrace.server.storage;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
 import io.headrace.tiering.ChunkStorage;
+import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.StorageException;
+import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.SyncChunkClient;
+import io.headrace.tiering.claim.GuardedStorage;
 import io.headrace.verticles.cluster.ClusterFacts;
 import io.vertx.core.json.JsonObject;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
@@ -37,6 +43,22 @@ public final class ClusterLabel {
     /** The ID of the cluster; empty if no cluster has used the storage. */
     public Optional<String> id() {
         return storage.read(ID);
+    }
+
+    /**
+     * Reads the ID at an address without initializing an unused directory, which may be a mount point.
+     *
+     * @throws StorageException if the storage cannot be read
+     */
+    public static Optional<String> readId(URI address, StorageOptions options) {
+        if ("file".equals(address.getScheme())
+                && address.getPath() != null
+                && Files.notExists(Path.of(address.getPath(), ID))) {
+            return Optional.empty();
+        }
+        try (ChunkStorage storage = GuardedStorage.readOnly(ChunkStorages.open(address, options))) {
+            return new ClusterLabel(storage).id();
+        }
     }
 
     /** The slot tables of the cluster; empty if they are missing or corrupt. */

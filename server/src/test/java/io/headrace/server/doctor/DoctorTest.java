@@ -314,7 +314,8 @@ final class DoctorTest {
         found(Level.PROBLEM, "n2, store", "correct --advertised-store or --advertised-host of that node");
         ClusterChecks.disk(node.refusing(Set.of("segments-1")), findings);
         found(Level.PROBLEM, "n2, disk", "segments-1");
-        ClusterChecks.noticed("n3", new ClusterAdmin.Noticed(-90_000, Map.of("n2", gone + ": refused")), findings);
+        ClusterChecks.noticed(
+                "n3", new ClusterAdmin.Noticed(-90_000, Map.of("n2", gone + ": refused"), List.of(), 0), findings);
         found(Level.PROBLEM, "n3, clock", "is 90 s behind ZooKeeper's");
         found(Level.PROBLEM, "n3, event bus", "it cannot reach n2 at " + gone);
         ClusterChecks checks = new ClusterChecks(settings(), Optional.empty());

@@ -99,7 +99,8 @@ final class ConsoleIT {
 
         page.go("#/");
         page.reloadWith("unwell.js");
-        page.sees("2 things need you");
+        page.sees("3 things need you");
+        page.sees("segments-2: both copies are corrupt.");
         page.sees("behind: writers wait.");
         page.sees("1 partition has no owner: segments-1.");
     }

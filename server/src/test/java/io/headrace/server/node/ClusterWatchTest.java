@@ -75,8 +75,8 @@ final class ClusterWatchTest {
         assertThat(second.getJsonArray("nodes")).isEqualTo(new JsonArray(List.of("a", "b", "me", "unknown")));
         assertThat(reports)
                 .containsExactly(
-                        new NodeReport(1_000_000, Map.of()),
-                        new NodeReport(1_000_000, Map.of("b", "host.test:12: refused")));
+                        new NodeReport(1_000_000, Map.of(), List.of()),
+                        new NodeReport(1_000_000, Map.of("b", "host.test:12: refused"), List.of()));
 
         unreachablePorts.remove(12);
         assertThat(look().getJsonObject("unreachable")).isEmpty();

@@ -27,6 +27,8 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 
 /** ZooKeeper, a bookie and nodes in this process, operated through the command line. */
@@ -84,6 +86,20 @@ final class InProcessCluster implements AutoCloseable {
         Server<Addresses> node = ClusterNode.start(Settings.resolve(options, Map.of(), null));
         nodes.add(node);
         return node.addresses();
+    }
+
+    Addresses firstNode() {
+        return nodes.get(0).addresses();
+    }
+
+    /** Makes the log of a partition unusable. */
+    void corruptLogDescriptor(String partition) throws IOException, InterruptedException, KeeperException {
+        ZooKeeper client = new ZooKeeper(zooKeeper(), 60_000, event -> {});
+        try {
+            client.setData("/headrace/logs/" + partition, new byte[64], -1);
+        } finally {
+            client.close();
+        }
     }
 
     void stopNodes() {

@@ -1,7 +1,7 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// Adds two things to /health that a real server cannot be kept in for as long as a test looks: a long-term storage that works but is
-// too slow, and a partition between two owners.
+// Adds faults to /health that a real server cannot be kept in for as long as a test looks: a long-term storage that works but is
+// too slow, a partition between two owners, and a corrupt checkpoint.
 {
   const realFetch = fetch.bind(window)
   window.fetch = async (path, options) => {
@@ -12,6 +12,7 @@
     const health = await answer.json()
     health.longTermStorage.writersWait = true
     health.cluster = { zooKeeper: 'connected', moves: { 'segments-0': 'a -> b', 'segments-1': 'nobody -> a' } }
+    health.problems = [{ kind: 'checkpoint_corrupt', subject: 'segments-2', message: 'both copies are corrupt', remedy: 'check the storage' }]
     return Response.json(health)
   }
 }

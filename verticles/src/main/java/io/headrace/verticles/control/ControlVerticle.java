@@ -4,6 +4,8 @@ package io.headrace.verticles.control;
 import com.google.protobuf.Message;
 import io.headrace.codecs.control.MirrorLags;
 import io.headrace.codecs.control.MirrorLagsNoted;
+import io.headrace.codecs.control.ProblemsRequest;
+import io.headrace.codecs.control.ProblemsResponse;
 import io.headrace.codecs.control.ScopesRequest;
 import io.headrace.codecs.control.ScopesResponse;
 import io.headrace.codecs.control.StreamConfig;
@@ -18,6 +20,7 @@ import io.headrace.security.AuditEvent.Origin;
 import io.headrace.security.Permission;
 import io.headrace.security.Principal;
 import io.headrace.security.RefusedException;
+import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.host.Partitions;
 import io.headrace.verticles.net.CertifiedUser;
 import io.headrace.verticles.net.Channels;
@@ -49,6 +52,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
@@ -89,6 +93,7 @@ public final class ControlVerticle extends VerticleBase {
     private final MirroredStreams mirrored = new MirroredStreams();
     private final LogLimiter log = new LogLimiter(LOG, LOG_LINES_PER_INTERVAL);
     private @Nullable HttpServer server;
+    private volatile Callable<List<ReportedProblem>> problems = List::of;
 
     /**
      * A controller that does not listen yet.
@@ -119,6 +124,11 @@ public final class ControlVerticle extends VerticleBase {
     /** How far streams are behind their sources, as mirrors have said here. */
     public MirroredStreams mirrored() {
         return mirrored;
+    }
+
+    /** Sets the source for {@code listProblems}. It is called on a worker thread. */
+    public void reportProblems(Callable<List<ReportedProblem>> source) {
+        problems = source;
     }
 
     /** The port that is listened on; only after the start. */
@@ -173,6 +183,13 @@ public final class ControlVerticle extends VerticleBase {
                 ScopesRequest.getDefaultInstance(),
                 ScopesResponse.getDefaultInstance(),
                 new ScopeListing(streams)));
+        procedures.add(new Procedure<>(
+                "listProblems",
+                ProblemsRequest.getDefaultInstance(),
+                ProblemsResponse.getDefaultInstance(),
+                (request, by, answer) -> vertx.executeBlocking(problems)
+                        .onSuccess(found -> answer.ok(() -> ToProto.problems(found)))
+                        .onFailure(cause -> answer.fail(GrpcStatus.UNAVAILABLE, String.valueOf(cause.getMessage())))));
         procedures.forEach(procedure -> register(grpc, procedure));
     }
 

@@ -21,6 +21,7 @@ import io.headrace.codecs.control.MirrorLags;
 import io.headrace.codecs.control.MirrorStep;
 import io.headrace.codecs.control.PingTxnRequest;
 import io.headrace.codecs.control.PrepareTxnRequest;
+import io.headrace.codecs.control.ProblemsRequest;
 import io.headrace.codecs.control.ReaderGroupConfiguration;
 import io.headrace.codecs.control.ReaderGroupInfo;
 import io.headrace.codecs.control.RemoveWriterRequest;
@@ -186,6 +187,7 @@ final class Needs {
                         request -> update(stream(request.getStreamCut().getStreamInfo()))),
                 //
                 row("mirrorStream", MirrorStep.class, request -> update(ROOT)),
+                row("listProblems", ProblemsRequest.class, request -> update(ROOT)),
                 row("getMirror", StreamInfo.class, request -> update(ROOT)),
                 row("noteMirrorLags", MirrorLags.class, request -> update(ROOT)),
                 row("mirrorReaderGroup", ReaderGroupConfiguration.class, request -> update(ROOT)),

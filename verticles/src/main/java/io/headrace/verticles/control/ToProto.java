@@ -3,6 +3,7 @@ package io.headrace.verticles.control;
 
 import io.headrace.codecs.control.ContinuationToken;
 import io.headrace.codecs.control.KeyValueTableConfig;
+import io.headrace.codecs.control.ProblemsResponse;
 import io.headrace.codecs.control.SegmentId;
 import io.headrace.codecs.control.SegmentRanges;
 import io.headrace.codecs.control.SegmentsAtTime;
@@ -20,6 +21,7 @@ import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.TableConfiguration;
+import io.headrace.verticles.cluster.ReportedProblem;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -171,5 +173,15 @@ final class ToProto {
                 .setSecondaryKeyLength(configuration.secondaryKeyLength())
                 .setRolloverSizeBytes(configuration.rolloverBytes())
                 .build();
+    }
+
+    static ProblemsResponse problems(List<ReportedProblem> problems) {
+        ProblemsResponse.Builder response = ProblemsResponse.newBuilder();
+        problems.forEach(problem -> response.addProblemsBuilder()
+                .setKind(problem.kind())
+                .setSubject(problem.subject())
+                .setMessage(problem.message())
+                .setRemedy(problem.remedy()));
+        return response.build();
     }
 }

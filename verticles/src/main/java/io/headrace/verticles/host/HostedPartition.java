@@ -6,6 +6,7 @@ import io.headrace.engine.log.LogException;
 import io.headrace.engine.partition.Partition;
 import io.headrace.engine.partition.PartitionListener;
 import io.headrace.engine.partition.ReplyTo;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -65,7 +66,7 @@ public final class HostedPartition<C, R> {
     private volatile Sample sample = Sample.NONE;
     private volatile @Nullable Throwable failure;
     private volatile boolean diskFailed;
-    private long openedNanos;
+    private volatile long openedNanos = System.nanoTime();
     private long recoveryNanos;
     private int attempts;
     private @Nullable Partition<C, R> partition;
@@ -110,6 +111,11 @@ public final class HostedPartition<C, R> {
      */
     public boolean isDiskInTheWay() {
         return diskFailed && state == State.OPENING;
+    }
+
+    /** The duration of the current attempt to open the partition; zero if it is not opening. Thread-safe. */
+    public Duration openingTime() {
+        return state == State.OPENING ? Duration.ofNanos(System.nanoTime() - openedNanos) : Duration.ZERO;
     }
 
     /** The error that keeps the partition from serving; empty if it serves or has not failed. Thread-safe. */

@@ -5,6 +5,7 @@ import io.headrace.verticles.cluster.ClusterFacts;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.NodeReport;
+import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
@@ -138,8 +139,10 @@ public final class ClusterAdmin implements AutoCloseable {
      * What a node has noticed.
      *
      * @param aheadMillis how far its clock is ahead of ZooKeeper's; negative if it is behind
+     * @param writtenMillis when the report was written, by ZooKeeper's clock
      */
-    public record Noticed(long aheadMillis, Map<String, String> unreachable) {}
+    public record Noticed(
+            long aheadMillis, Map<String, String> unreachable, List<ReportedProblem> problems, long writtenMillis) {}
 
     /** What the live nodes have noticed, by their ids. */
     public Map<String, Noticed> reports() throws InterruptedException {
@@ -150,7 +153,13 @@ public final class ClusterAdmin implements AutoCloseable {
                 Optional<String> text = data(Paths.report(id), stat);
                 if (text.isPresent()) {
                     NodeReport report = NodeReport.fromJson(new JsonObject(text.get()));
-                    noticed.put(id, new Noticed(report.clockMillis() - stat.getMtime(), report.unreachable()));
+                    noticed.put(
+                            id,
+                            new Noticed(
+                                    report.clockMillis() - stat.getMtime(),
+                                    report.unreachable(),
+                                    report.problems(),
+                                    stat.getMtime()));
                 }
             }
         } catch (IllegalArgumentException | DecodeException e) {

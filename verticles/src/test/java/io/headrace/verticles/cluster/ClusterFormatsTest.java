@@ -44,7 +44,7 @@ final class ClusterFormatsTest {
 
     @Test
     void aReport() {
-        NodeReport report = new NodeReport(1_700_000_000_000L, Map.of("n2", "10.0.0.2:5702: refused"));
+        NodeReport report = new NodeReport(1_700_000_000_000L, Map.of("n2", "10.0.0.2:5702: refused"), List.of());
         String text = "{\"format\":1,\"clock\":1700000000000,\"unreachable\":{\"n2\":\"10.0.0.2:5702: refused\"}}";
         assertThat(report.toJson().encode()).isEqualTo(text);
         assertThat(NodeReport.fromJson(new JsonObject(text).put("later", 1))).isEqualTo(report);
@@ -93,5 +93,13 @@ final class ClusterFormatsTest {
 
     private static List<Integer> table(int partitions) {
         return Arrays.stream(Partitions.evenTable(partitions)).boxed().toList();
+    }
+
+    @Test
+    void roundTripsReportedProblems() {
+        NodeReport report =
+                new NodeReport(1, Map.of(), List.of(new ReportedProblem("kind", "subject", "message", "remedy")));
+        assertThat(NodeReport.fromJson(new JsonObject(report.toJson().encode())))
+                .isEqualTo(report);
     }
 }

@@ -23,7 +23,7 @@ final class NeedsTest {
             "listScopes",
             "READ_UPDATE on prn::/",
             """
-            createScope deleteScope deleteScopeRecursive mirrorStream getMirror noteMirrorLags mirrorReaderGroup
+            createScope deleteScope deleteScopeRecursive mirrorStream getMirror noteMirrorLags mirrorReaderGroup listProblems
             """,
             "READ on prn::/scope:s",
             """

@@ -1,0 +1,38 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.doctor;
+
+import io.headrace.server.storage.ClusterLabel;
+import io.headrace.tiering.StorageException;
+import io.headrace.tiering.StorageOptions;
+import java.net.URI;
+import java.util.Optional;
+
+/** Checks that long-term storage can be read from this machine. Running servers report failed writes themselves. */
+final class StorageCheck {
+    static final String NAME = "long-term storage";
+    private static final long DEADLINE_MILLIS = 15_000;
+
+    private StorageCheck() {}
+
+    /** @param cluster the ID of the cluster that should own the storage, if there is one */
+    static void run(URI address, Optional<String> cluster, Findings to) {
+        String found = "it is " + address;
+        try {
+            Optional<String> owner =
+                    ClusterLabel.readId(address, StorageOptions.DEFAULTS.withDeadlineMillis(DEADLINE_MILLIS));
+            if (cluster.isEmpty() || owner.equals(cluster)) {
+                to.ok(NAME, found);
+            } else if (owner.isEmpty()) {
+                to.warning(NAME, found + ", which has no data of this cluster", "mount it, or correct --tier2");
+            } else {
+                to.problem(
+                        NAME,
+                        found + ", which belongs to cluster " + owner.get(),
+                        "correct --tier2; if ZooKeeper has lost its data, see headrace cluster rebuild --help");
+            }
+        } catch (StorageException e) {
+            to.problem(
+                    NAME, found + ", which cannot be read: " + e.getMessage(), "start the storage, or correct --tier2");
+        }
+    }
+}

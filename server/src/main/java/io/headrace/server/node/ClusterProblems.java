@@ -1,0 +1,63 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.node;
+
+import io.headrace.verticles.cluster.ReportedProblem;
+import io.headrace.verticles.zookeeper.ClusterAdmin;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Collects the problems of all nodes. Each node publishes its own in ZooKeeper within two seconds of a change, so a caller needs neither
+ * an account nor a route to the nodes.
+ */
+public final class ClusterProblems {
+    /** A node repeats an unchanged report about twice a minute. */
+    private static final Duration MAX_REPORT_AGE = Duration.ofMinutes(3);
+
+    private ClusterProblems() {}
+
+    /**
+     * Returns the problems that nodes report, outdated reports, and partitions without an owner. A problem that several nodes report is listed
+     * once. Blocks.
+     *
+     * @throws io.headrace.verticles.zookeeper.ClusterException if ZooKeeper does not respond
+     */
+    public static List<ReportedProblem> collect(ClusterAdmin admin) throws InterruptedException {
+        List<ReportedProblem> problems = new ArrayList<>();
+        Map<ReportedProblem, List<String>> reporters = new LinkedHashMap<>();
+        admin.reports().forEach((node, report) -> {
+            report.problems().forEach(problem -> reporters
+                    .computeIfAbsent(problem, key -> new ArrayList<>())
+                    .add(node));
+            if (System.currentTimeMillis() - report.writtenMillis() > MAX_REPORT_AGE.toMillis()) {
+                problems.add(new ReportedProblem(
+                        "report_outdated",
+                        node,
+                        "its last report is from " + Instant.ofEpochMilli(report.writtenMillis()),
+                        "check the log of the node and the clock of this machine"));
+            }
+        });
+        reporters.forEach((problem, nodes) -> problems.add(new ReportedProblem(
+                problem.kind(),
+                (nodes.size() == 1 ? nodes.get(0) : nodes.size() + " nodes") + ", " + problem.subject(),
+                problem.message(),
+                problem.remedy())));
+        Set<String> owned = admin.view().owners().keySet();
+        List<String> ownerless = admin.facts().map(NodePartitions::names).orElse(List.of()).stream()
+                .filter(partition -> !owned.contains(partition))
+                .toList();
+        if (!ownerless.isEmpty()) {
+            problems.add(new ReportedProblem(
+                    "partition_unowned",
+                    "partitions",
+                    "no node owns " + String.join(", ", ownerless),
+                    "a failover takes some seconds; if this persists, start a node"));
+        }
+        return problems;
+    }
+}
