@@ -113,6 +113,48 @@ groups:
           severity: critical
         annotations:
           summary: 'The journal disk is full or does not respond: free space on the disk, or repair it'
+      - alert: HeadraceBookieMissing
+        expr: 'headrace_problems{kind="bookie_missing"} > 0'
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A bookie that holds ledgers is not running: start it, even with an empty disk; otherwise its ledgers are re-replicated to a spare bookie'
+      - alert: HeadraceBookieReadOnly
+        expr: 'headrace_problems{kind="bookie_read_only"} > 0'
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A bookie is read-only: free space on its disk, or enlarge the disk'
+      - alert: HeadraceTooFewBookies
+        expr: 'headrace_problems{kind="too_few_bookies"} > 0'
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Too few bookies are writable: start more bookies, or free space on their disks'
+      - alert: HeadraceBookiesFull
+        expr: 'headrace_problems{kind="bookies_full"} > 0'
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The bookies are nearly full, so writers are paused: check that long-term storage accepts data, or give the bookies more disk space'
+      - alert: HeadraceLedgersUnderReplicated
+        expr: 'headrace_problems{kind="ledgers_under_replicated"} > 0'
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Ledgers of a partition lack a replica: stop no other bookie until re-replication has finished; it needs a spare writable bookie'
+      - alert: HeadraceLedgersUnrecoverable
+        expr: 'headrace_problems{kind="ledgers_unrecoverable"} > 0'
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Ledgers of a partition have no usable replica: start the missing bookies; if their disks are lost, run headrace cluster recover, and if that fails, see headrace cluster rebuild --help'
       - alert: HeadraceDataDamaged
         expr: 'headrace_problems{kind="data_damaged"} > 0'
         for: 0m

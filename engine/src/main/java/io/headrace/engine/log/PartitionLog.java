@@ -79,6 +79,11 @@ public interface PartitionLog {
         return 0;
     }
 
+    /** Whether writers are paused until the log is truncated to {@link #reclaimBelow}, so that checkpoints are urgent. */
+    default boolean isShortOfSpace() {
+        return false;
+    }
+
     /** Closes the log without waiting for appends in flight. No callback is called afterwards. */
     void close();
 }

@@ -108,6 +108,16 @@ final class CheckpointPolicy {
         return unneeded >= QUIET_FRAMES && unneeded * frameBytes >= snapshotBytes;
     }
 
+    /**
+     * Whether checkpoints would let the log drop the frames that it wants to reclaim.
+     *
+     * @param oldestFrame the oldest frame that recovery from a new checkpoint would need
+     */
+    boolean freesSpace(long oldestFrame) {
+        long wanted = log.reclaimBelow();
+        return log.firstFrame() < wanted && wanted <= oldestFrame;
+    }
+
     /** Whether the next owner would have much to replay. */
     boolean isHandOverWorthIt() {
         return bytes > options.checkpointBytes() / WORTHWHILE_FRACTION

@@ -151,6 +151,7 @@ final class Checkpointer {
         return policy.isDue()
                 || store.isCorrupt()
                 || (rows != null && rows.isDue())
+                || (log.isShortOfSpace() && policy.freesSpace(CheckpointRun.oldestFrame(machine, committed)))
                 || (policy.isQuiet() && policy.isTruncationWorthIt(CheckpointRun.oldestFrame(machine, committed)));
     }
 

@@ -9,6 +9,7 @@ import io.headrace.engine.log.PartitionLog;
 import io.headrace.engine.partition.Loop;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
@@ -57,6 +58,9 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     private final ScheduledExecutorService background;
     private final DescriptorNodes nodes;
     private final Ledgers ledgers;
+    private final BookKeeperMetadata metadata;
+    private final BookieMonitor monitor;
+    private final BookieSpace space;
     private final Set<BookKeeperPartitionLog> open = ConcurrentHashMap.newKeySet();
 
     /** Has a party for each ledger that is being closed, and one for the store. */
@@ -70,6 +74,9 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         this.background = background;
         this.nodes = new DescriptorNodes(session, background, options.metadataMillis());
         this.ledgers = new Ledgers(client, options, background);
+        this.metadata = new BookKeeperMetadata(client);
+        this.monitor = new BookieMonitor(metadata);
+        this.space = new BookieSpace(client, options.ensembleSize());
         var unused =
                 background.scheduleWithFixedDelay(this::tick, WATCHDOG_MILLIS, WATCHDOG_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -122,7 +129,8 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
             throw new IllegalArgumentException(
                     "a partition is named by letters, digits and -, not by \"" + partition + "\"");
         }
-        new LogOpening(new LogContext(partition, loop, options, nodes, ledgers, open, ending), wanted, opened).start();
+        new LogOpening(new LogContext(partition, loop, options, nodes, ledgers, space, open, ending), wanted, opened)
+                .start();
     }
 
     /**
@@ -133,6 +141,32 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
      */
     public void verifyWritable() throws InterruptedException {
         ledgers.tryWriting();
+    }
+
+    /**
+     * Publishes the racks for re-replication, and starts to update {@link #replication} and {@link #space}. Blocks.
+     *
+     * @throws LogException UNAVAILABLE if ZooKeeper rejects the racks
+     */
+    public void monitorBookies() throws InterruptedException {
+        try {
+            BookieRacks.publish(metadata, options.bookieRacks());
+        } catch (KeeperException e) {
+            throw new LogException(
+                    LogException.Kind.UNAVAILABLE, "cannot store the racks in ZooKeeper: " + e.getMessage(), e);
+        }
+        monitor.start();
+        space.start(background);
+    }
+
+    /** The latest report on the ledgers of all partitions; empty before the first one. */
+    public Optional<ReplicationReport> replication() {
+        return monitor.report();
+    }
+
+    /** The free disk space of the bookies. */
+    public BookieSpace space() {
+        return space;
     }
 
     /** Append statistics of each open log. */
@@ -167,6 +201,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     /** Disconnects. Logs that are still open fail. */
     @Override
     public void close() {
+        monitor.close();
         background.shutdownNow();
         try {
             ending.awaitAdvanceInterruptibly(ending.arrive(), ENDING_MILLIS, TimeUnit.MILLISECONDS);
@@ -193,7 +228,8 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         }
     }
 
-    static ClientConfiguration configuration(LogOptions options) {
+    /** Returns the configuration for all BookKeeper clients of a cluster. */
+    public static ClientConfiguration configuration(LogOptions options) {
         AddressLookupDriver.register();
         ClientConfiguration conf = new ClientConfiguration();
         conf.setMetadataServiceUri("zk+hierarchical://" + options.zooKeeper().replace(',', ';') + "/ledgers");

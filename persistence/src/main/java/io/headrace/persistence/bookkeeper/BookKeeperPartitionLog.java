@@ -37,6 +37,9 @@ import org.slf4j.LoggerFactory;
 final class BookKeeperPartitionLog implements PartitionLog {
     private static final Logger LOG = LoggerFactory.getLogger(BookKeeperPartitionLog.class);
 
+    /** Only whole ledgers can be deleted, so they are rolled at this size while the bookies are nearly full. */
+    private static final long SHORT_ROLL_BYTES = 1L << 20;
+
     // Fixed at opening.
     private final LogContext context;
     private final Loop loop;
@@ -56,6 +59,8 @@ final class BookKeeperPartitionLog implements PartitionLog {
     private boolean rolling;
     private boolean nextIsNamed;
     private final ArrayDeque<ByteBuf> held = new ArrayDeque<>();
+
+    /** After a failure to create the next ledger, the size of the current one at which to retry. */
     private long createAtBytes;
 
     // The end.
@@ -72,7 +77,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
         this.pending = new PendingAppends(context.partition(), nextFrame, System::nanoTime);
         this.current = new OpenLedger(fresh, nextFrame, this::progress);
         this.reads = new LedgerReads(context, chain, epoch());
-        this.createAtBytes = rollBytes() / 2;
+
         this.lease = new OwnershipLease(context, epoch(), this::leaseRenewed, () -> fail(fenced()));
     }
 
@@ -161,6 +166,16 @@ final class BookKeeperPartitionLog implements PartitionLog {
     }
 
     @Override
+    public long reclaimBelow() {
+        return isShortOfSpace() ? current.firstFrame() : 0;
+    }
+
+    @Override
+    public boolean isShortOfSpace() {
+        return context.space().isShort();
+    }
+
+    @Override
     public void close() {
         assert loop.inLoop();
         if (!closed) {
@@ -177,6 +192,11 @@ final class BookKeeperPartitionLog implements PartitionLog {
                 return;
             }
             lease.renewIfDue();
+            if (isShortOfSpace() && !rolling && !doubted) {
+                // Paused writers would never reach the size for a retry.
+                createAtBytes = 0;
+                rollIfFull();
+            }
             long oldest = pending.oldestNanos();
             if (oldest != 0 && isOverdue(oldest)) {
                 findCause("frame " + pending.firstFrame() + " of log " + name() + " was not acknowledged within "
@@ -186,9 +206,17 @@ final class BookKeeperPartitionLog implements PartitionLog {
     }
 
     private void leaseRenewed() {
-        if (!closed) {
-            complete();
+        if (closed) {
+            return;
         }
+        complete();
+        // An idle writer would not notice that its ledger has moved, and would keep reading from the previous bookies.
+        long id = current.handle().getId();
+        context.ledgers().ifClosed(id, loop, () -> {
+            if (!closed && failure == null && current.handle().getId() == id) {
+                findCause("ledger " + id + " of log " + name() + " was closed for re-replication");
+            }
+        });
     }
 
     /** May be read on any thread. */
@@ -245,7 +273,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
     private void rollIfFull() {
         LedgerHandle ready = next;
         if (ready == null) {
-            if (!creating && current.bytes() >= createAtBytes) {
+            if (!creating && current.bytes() >= Math.max(createAtBytes, rollBytes() / 2)) {
                 createNext();
             }
         } else if (current.bytes() >= rollBytes() && context.nodes().isConnected()) {
@@ -264,8 +292,9 @@ final class BookKeeperPartitionLog implements PartitionLog {
     }
 
     private long rollBytes() {
+        long usual = context.options().rollBytes();
         return LogDescriptor.rollBytes(
-                owned.current().ledgers().size(), context.options().rollBytes());
+                owned.current().ledgers().size(), isShortOfSpace() ? Math.min(usual, SHORT_ROLL_BYTES) : usual);
     }
 
     private void createNext() {
@@ -273,7 +302,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
         context.ledgers().create(name(), loop, Callback.of(this::nextCreated, cause -> {
             creating = false;
             createAtBytes = current.bytes() + rollBytes() / 4;
-            LOG.warn("Log {} stays in its ledger for now: no new one can be created", name(), cause);
+            LOG.warn("Log {} stays in its ledger for now: no new one can be created: {}", name(), cause.getMessage());
         }));
     }
 
@@ -296,7 +325,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
         chain.add(firstFrame, ready);
         next = null;
         rolling = false;
-        createAtBytes = rollBytes() / 2;
+        createAtBytes = 0;
         while (!held.isEmpty()) {
             current.append(held.remove());
         }

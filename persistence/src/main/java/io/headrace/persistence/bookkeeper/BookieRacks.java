@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.bookkeeper;
 
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +11,7 @@ import org.apache.bookkeeper.client.RackawareEnsemblePlacementPolicyImpl;
 import org.apache.bookkeeper.conf.ClientConfiguration;
 import org.apache.bookkeeper.net.AbstractDNSToSwitchMapping;
 import org.apache.bookkeeper.net.NetworkTopology;
+import org.apache.zookeeper.KeeperException;
 
 /**
  * Tells BookKeeper the rack of each bookie by its host, so that each frame is spread over racks where possible.
@@ -20,6 +22,27 @@ public final class BookieRacks extends AbstractDNSToSwitchMapping {
 
     // Not a comma: BookKeeper's configuration would split the value there.
     private static final String SEPARATOR = ";";
+
+    private static final String PATH = "/headrace/bookie-racks";
+
+    /** Stores the racks in ZooKeeper, so that re-replication uses the same ones as the nodes. Blocks. */
+    static void publish(BookKeeperMetadata metadata, Map<String, String> racks)
+            throws KeeperException, InterruptedException {
+        String text = racks.entrySet().stream()
+                .map(entry -> entry.getKey() + "=" + entry.getValue())
+                .collect(Collectors.joining(SEPARATOR));
+        metadata.put(PATH, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Returns the racks, by host, of the node that started last. Blocks. */
+    public static Map<String, String> published(BookKeeperMetadata metadata)
+            throws KeeperException, InterruptedException {
+        try {
+            return parse(new String(metadata.zooKeeper().getData(PATH, false, null), StandardCharsets.UTF_8));
+        } catch (KeeperException.NoNodeException e) {
+            return Map.of();
+        }
+    }
 
     /** Puts the racks, by host, into a client's configuration. */
     static void configure(ClientConfiguration conf, Map<String, String> racks) {
@@ -37,15 +60,20 @@ public final class BookieRacks extends AbstractDNSToSwitchMapping {
         return rack.contains("/") ? "/" + rack : NetworkTopology.DEFAULT_REGION + "/" + rack;
     }
 
-    @Override
-    public List<String> resolve(List<String> hosts) {
+    private static Map<String, String> parse(String text) {
         Map<String, String> locations = new HashMap<>();
-        for (String entry : getConf().getString(RACKS, "").split(SEPARATOR, -1)) {
+        for (String entry : text.split(SEPARATOR, -1)) {
             int equals = entry.indexOf('=');
             if (equals > 0) {
                 locations.put(entry.substring(0, equals), entry.substring(equals + 1));
             }
         }
+        return locations;
+    }
+
+    @Override
+    public List<String> resolve(List<String> hosts) {
+        Map<String, String> locations = parse(getConf().getString(RACKS, ""));
         return hosts.stream()
                 .map(host -> locations.getOrDefault(host, NetworkTopology.DEFAULT_REGION_AND_RACK))
                 .toList();

@@ -111,6 +111,15 @@ final class Ledgers {
                         null));
     }
 
+    /** Runs {@code action} on the loop if the metadata says that a ledger is closed; does nothing if it cannot be read. */
+    void ifClosed(long id, Loop loop, Runnable action) {
+        var unused = client.getLedgerManager().readLedgerMetadata(id).thenAccept(ledger -> {
+            if (ledger.getValue().isClosed()) {
+                loop.execute(action);
+            }
+        });
+    }
+
     /** Deletes a ledger; one that is gone already counts as deleted. */
     void delete(long id, Loop loop, Callback<Done> deleted) {
         run(

@@ -17,6 +17,7 @@ record LogContext(
         LogOptions options,
         DescriptorNodes nodes,
         Ledgers ledgers,
+        BookieSpace space,
         Set<BookKeeperPartitionLog> open,
         Phaser ending) {
 

@@ -4,35 +4,42 @@ package io.headrace.persistence.bookkeeper;
 import io.headrace.engine.log.LogException;
 import java.io.IOException;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.BookKeeperAdmin;
 import org.apache.bookkeeper.conf.ClientConfiguration;
 import org.apache.bookkeeper.net.BookieId;
+import org.apache.zookeeper.KeeperException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes new copies of the data of a bookie that does not come back. Blocks. */
+/** Re-replicates the ledgers of a lost bookie at once, without waiting for AutoRecovery. Blocks. */
 public final class LostBookie {
     private static final Logger LOG = LoggerFactory.getLogger(LostBookie.class);
+
+    private static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long POLL_MILLIS = 200;
 
     private LostBookie() {}
 
     /**
-     * Copies the data of a lost bookie to other bookies, from those that have it, too. A ledger that is still being
-     * written is closed first. Its partition notices that at its next append, and opens again by itself with a new
-     * ledger.
+     * Declares a bookie lost, and copies its ledgers from the other replicas. An open ledger is closed first, after which its
+     * partition reopens with a new one.
      *
      * @param bookie its name
-     * @param options where the cluster's bookies are, and in which racks
+     * @param options where the cluster's bookies are, and in which racks; without racks, those of the nodes are used
      * @return how many ledgers still lack a copy
      * @throws LogException UNAVAILABLE if the bookie's ledgers cannot be looked up
      */
     public static int recover(String bookie, LogOptions options) throws InterruptedException {
-        ClientConfiguration conf = BookKeeperLogStore.configuration(options);
-        // Otherwise many reads would ask the lost bookie first.
-        conf.setReorderReadSequenceEnabled(true);
         Set<BookieId> lost = Set.of(BookieId.parse(bookie));
-        try {
+        try (BookKeeperMetadata metadata = BookKeeperMetadata.connect(options)) {
+            metadata.declareLost(bookie);
+            awaitConfirmations(metadata);
+            ClientConfiguration conf = BookKeeperLogStore.configuration(
+                    options.bookieRacks().isEmpty() ? options.withRacks(BookieRacks.published(metadata)) : options);
+            // Otherwise many reads would ask the lost bookie first.
+            conf.setReorderReadSequenceEnabled(true);
             BookKeeperAdmin admin = new BookKeeperAdmin(conf);
             try {
                 for (long ledger : admin.getLedgersContainBookies(lost).keySet()) {
@@ -42,7 +49,7 @@ public final class LostBookie {
             } finally {
                 admin.close();
             }
-        } catch (IOException | BKException e) {
+        } catch (IOException | BKException | KeeperException e) {
             throw new LogException(
                     LogException.Kind.UNAVAILABLE,
                     "the ledgers of " + bookie + " cannot be looked up: " + e.getMessage() + ": try again",
@@ -50,12 +57,28 @@ public final class LostBookie {
         }
     }
 
+    /** Gives restarted bookies time to notice that they need not wait for the lost one. */
+    private static void awaitConfirmations(BookKeeperMetadata metadata)
+            throws IOException, KeeperException, InterruptedException {
+        long start = System.nanoTime();
+        for (String bookie : metadata.runningBookies()) {
+            while (System.nanoTime() - start < CONFIRM_NANOS
+                    && BookieRecord.read(metadata.zooKeeper(), bookie)
+                            .filter(record -> !record.unconfirmed().isEmpty())
+                            .isPresent()) {
+                TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+            }
+        }
+    }
+
     private static void recover(long ledger, Set<BookieId> lost, BookKeeperAdmin admin) throws InterruptedException {
         try {
             admin.openLedger(ledger).close();
             admin.recoverBookieData(ledger, lost, false, false);
+        } catch (BKException.BKNoSuchLedgerExistsOnMetadataServerException e) {
+            LOG.debug("Ledger {} has been deleted", ledger, e);
         } catch (BKException e) {
-            LOG.debug("Ledger {} was not copied; it may have been deleted meanwhile", ledger, e);
+            LOG.warn("Ledger {} was not copied: {}", ledger, e.getMessage());
         }
     }
 }

@@ -35,6 +35,10 @@ final class OpenLedger implements AddCallback {
         return handle;
     }
 
+    long firstFrame() {
+        return firstFrame;
+    }
+
     /** Bytes appended so far. */
     long bytes() {
         return bytes;

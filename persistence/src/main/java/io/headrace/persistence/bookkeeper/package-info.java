@@ -11,10 +11,14 @@
  * lost race.
  *
  * <p><b>Taking over</b> ({@code LogOpening}): raise the epoch by compare-and-set, open the chain's ledgers with
- * BookKeeper's recovery, which fences the former owner, and add a fresh ledger.
+ * BookKeeper's recovery, which fences the former owner, and add a fresh ledger. As a second defence, a log
+ * acknowledges nothing unless ZooKeeper has recently confirmed its epoch ({@code OwnershipLease}).
  *
  * <p><b>Reading.</b> Frames that have left the partition's memory are read back a mebibyte at a time, or five on the
  * way to long-term storage.
+ *
+ * <p><b>Monitoring.</b> {@code BookieMonitor} reports missing replicas, on its own thread. {@code BookieSpace} polls free
+ * disk space on the store's timer; while it is short, logs roll early and ask their partitions to truncate.
  *
  * <p>This package is not in the engine, because it opens sockets. Bookies for its tests are in
  * {@code persistence.ensemble}.

@@ -2,6 +2,7 @@
 package io.headrace.persistence.ensemble;
 
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
+import io.headrace.persistence.bookkeeper.BookieSpace;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.disk.WholeFile;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
@@ -142,7 +143,7 @@ public final class BookieMember implements AutoCloseable {
     private static void checkRoom(Path directory) throws IOException {
         FileStore disk = Files.getFileStore(directory);
         long free = disk.getUsableSpace();
-        long needed = BookieSettings.reserveBytes(disk.getTotalSpace()) / 2;
+        long needed = BookieSpace.reserveBytes(disk.getTotalSpace()) / 2;
         if (free < needed) {
             throw new EnsembleException("the disk of " + directory + " is full (" + (free >> 20)
                     + " MiB left, at least " + (needed >> 20)
@@ -186,6 +187,7 @@ public final class BookieMember implements AutoCloseable {
                     + " (see the log above); the data has been left untouched. " + IF_DAMAGED);
         }
         integrity.start();
+        stops.push(new AutoRecoverySupervisor(options, conf.getBookieId(), metadata)::close);
     }
 
     private static ZooKeeper connect(String servers) throws IOException, InterruptedException {

@@ -4,6 +4,7 @@ package io.headrace.persistence.ensemble;
 import io.headrace.persistence.tls.ProcessCertificate;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -16,6 +17,7 @@ import java.util.Optional;
  *     all addresses
  * @param port for clients; 0 picks a free one
  * @param certificate of the bookie, which then answers encrypted, and only those who have one, too
+ * @param timeout the ZooKeeper session timeout, and the delay after its expiry until a bookie's ledgers are re-replicated; at least a second
  */
 public record BookieOptions(
         Path directory,
@@ -23,7 +25,11 @@ public record BookieOptions(
         InetAddress host,
         String advertised,
         int port,
-        Optional<ProcessCertificate> certificate) {
+        Optional<ProcessCertificate> certificate,
+        Duration timeout) {
+    /** Long enough for a restart. */
+    public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
+
     public BookieOptions {
         if (port < 0 || port > 65535) {
             throw new IllegalArgumentException("the port must be between 0 and 65535, but is " + port);
@@ -32,7 +38,7 @@ public record BookieOptions(
 
     /** A bookie that answers everybody. */
     public BookieOptions(Path directory, String zooKeeper, InetAddress host, String advertised, int port) {
-        this(directory, zooKeeper, host, advertised, port, Optional.empty());
+        this(directory, zooKeeper, host, advertised, port, Optional.empty(), DEFAULT_TIMEOUT);
     }
 
     /** The directory of the journal. */

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
+import io.headrace.persistence.bookkeeper.BookieSpace;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -36,14 +37,6 @@ final class BookieSettings {
     /** A small disk has room for at least so many entry logs. */
     private static final int ENTRY_LOGS_PER_DISK = 32;
 
-    /**
-     * Bytes that are kept free. Between two checks of the disk, less than that is written. A replay needs room, too: four times
-     * the size of an entry log.
-     */
-    private static final long RESERVE_BYTES = 4 * ENTRY_LOG_BYTES;
-
-    private static final int RESERVES_PER_DISK = ENTRY_LOGS_PER_DISK / 4;
-
     private static final int DISK_CHECK_MILLIS = 1_000;
 
     /** Entries read ahead from entry logs, for partitions that are recovered or that move old data to long-term storage. */
@@ -60,7 +53,7 @@ final class BookieSettings {
     static ServerConfiguration of(BookieOptions options) throws IOException {
         ServerConfiguration conf = new ServerConfiguration();
         conf.setMetadataServiceUri("zk+hierarchical://" + options.zooKeeper().replace(',', ';') + LEDGERS_PATH);
-        conf.setZkTimeout(30_000);
+        conf.setZkTimeout((int) options.timeout().toMillis());
         // Else a bookie whose registration meets a lost connection would sleep for that timeout, with its port open.
         conf.setZkRetryBackoffStartMs(100);
         conf.setZkRetryBackoffMaxMs(500);
@@ -73,11 +66,6 @@ final class BookieSettings {
         disk(conf, diskBytes);
         threads(conf);
         return conf;
-    }
-
-    /** Bytes of a disk that are kept free: with less, the bookie takes no new entries. */
-    static long reserveBytes(long diskBytes) {
-        return Math.min(RESERVE_BYTES, diskBytes / RESERVES_PER_DISK);
     }
 
     private static void network(ServerConfiguration conf, BookieOptions options) throws IOException {
@@ -142,13 +130,14 @@ final class BookieSettings {
 
     /** The bookie takes limits as fractions of the disk, and a fixed fraction would waste much of a large one. */
     private static void disk(ServerConfiguration conf, long diskBytes) {
-        long reserve = reserveBytes(diskBytes);
+        long reserve = BookieSpace.reserveBytes(diskBytes);
         float reserved = (float) reserve / diskBytes;
         conf.setDiskCheckInterval(DISK_CHECK_MILLIS);
         conf.setDiskUsageThreshold(1 - reserved);
-        // From here on, deleted ledgers are searched for without a pause, and a read-only bookie takes entries again.
-        conf.setDiskUsageWarnThreshold(1 - 2 * reserved);
-        conf.setDiskLowWaterMarkUsageThreshold(conf.getDiskUsageWarnThreshold());
+        // While writers may be paused, garbage collection runs continuously.
+        conf.setDiskUsageWarnThreshold(1 - (float) BookieSpace.resumeBytes(diskBytes) / diskBytes);
+        // From here on, a read-only bookie accepts entries again.
+        conf.setDiskLowWaterMarkUsageThreshold(1 - 2 * reserved);
         conf.setIsForceGCAllowWhenNoSpace(true);
         // What a read-only bookie still writes: replayed and compacted entries, the index, and entries of recovered
         // ledgers.
@@ -164,7 +153,7 @@ final class BookieSettings {
         conf.setNumReadWorkerThreads(1);
         conf.setNumHighPriorityWorkerThreads(1);
         conf.setNumLongPollWorkerThreads(1);
-        // Copies of lost bookies are made by the "cluster recover" command.
+        // AutoRecoverySupervisor runs it instead.
         conf.setAutoRecoveryDaemonEnabled(false);
     }
 }

@@ -11,7 +11,8 @@
  *
  * <p>A bookie does not trust its disk after a restart. {@code GuardedLedgerStorage} withholds "no such entry" until
  * {@code ReplicaVerifier} has compared a ledger with its other replicas, and {@code MetadataRollbackCheck} keeps garbage
- * collection from acting on an outdated ZooKeeper. {@code BookieIntegrity} owns their threads.
+ * collection from acting on an outdated ZooKeeper. {@code BookieIntegrity} owns their threads. {@code AutoRecoverySupervisor}
+ * restores the replicas of other bookies that are lost.
  */
 @NullMarked
 package io.headrace.persistence.ensemble;

@@ -34,7 +34,13 @@ final class BookieCertificateTest {
         ProcessCertificate foreign = certificate("foreign");
         try (TestZooKeeper zooKeeper = TestZooKeeper.start(folder.resolve("zookeeper"))) {
             BookieOptions options = new BookieOptions(
-                    folder.resolve("bookie"), zooKeeper.connectString(), HOST, HOST.getHostAddress(), 0, own);
+                    folder.resolve("bookie"),
+                    zooKeeper.connectString(),
+                    HOST,
+                    HOST.getHostAddress(),
+                    0,
+                    own,
+                    BookieOptions.DEFAULT_TIMEOUT);
             BookieMember bookie = BookieMember.start(options, reason -> {});
             try {
                 LogOptions anybody = LogOptions.of(zooKeeper.connectString());

@@ -1,10 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.doctor;
 
+import io.headrace.engine.log.LogException;
 import io.headrace.persistence.bookkeeper.LogOptions;
+import io.headrace.persistence.bookkeeper.ReplicationReport;
 import io.headrace.persistence.bookkeeper.UsedQuorums;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.server.cli.session.CommandLogin;
+import io.headrace.server.health.Problem;
 import io.headrace.server.node.ClusterProblems;
 import io.headrace.server.settings.Quorums;
 import io.headrace.server.settings.Setting;
@@ -21,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -54,7 +58,7 @@ final class ClusterChecks {
             clusterId = facts.map(ClusterFacts::id);
             Optional<Quorums> used = facts.isEmpty() ? Optional.empty() : used(zooKeeper);
             bookies(admin.bookies(), quorums(used, to), to);
-            missing(admin.missingBookies(), to);
+            missing(admin.missingBookies(), facts.isEmpty() ? Set.of() : holdingLedgers(zooKeeper, to), to);
             if (facts.isEmpty()) {
                 to.ok("cluster", "there is none yet: the first node makes it");
                 return false;
@@ -189,13 +193,32 @@ final class ClusterChecks {
         }
     }
 
-    /** Reports lost bookies. Writing goes on without them, so nobody would notice until more are lost. */
-    static void missing(List<String> bookies, Findings to) {
-        for (String bookie : bookies) {
+    /** Returns the bookies that hold needed ledgers but do not run. */
+    private Set<String> holdingLedgers(String zooKeeper, Findings to) throws InterruptedException {
+        try {
+            return ReplicationReport.read(LogOptions.of(zooKeeper).withCertificate(certificate))
+                    .missing();
+        } catch (LogException e) {
+            to.problem("ledgers", String.valueOf(e.getMessage()), "check that the bookies use this ZooKeeper");
+            return Set.of();
+        }
+    }
+
+    /** Reports bookies that do not run. That is a problem until their ledgers have been re-replicated. */
+    static void missing(List<String> expected, Set<String> holdingLedgers, Findings to) {
+        for (String bookie : holdingLedgers) {
             to.problem(
                     "bookie",
-                    bookie + " is not there, and its data has one copy less",
-                    "start it; if its disk is lost, headrace cluster recover " + bookie + " restores the copies");
+                    bookie + " is not there, and its ledgers lack a replica",
+                    Problem.Kind.BOOKIE_MISSING.remedy());
+        }
+        for (String bookie : expected) {
+            if (!holdingLedgers.contains(bookie)) {
+                to.warning(
+                        "bookie",
+                        bookie + " is not there, but no ledger depends on it",
+                        "start it, or remove it with headrace cluster recover " + bookie);
+            }
         }
     }
 

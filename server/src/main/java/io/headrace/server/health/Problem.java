@@ -35,6 +35,29 @@ public record Problem(Kind kind, String subject, String message) {
 
         // The log
         DISK_FAILING(true, 1, "The journal disk is full or does not respond", "free space on the disk, or repair it"),
+        BOOKIE_MISSING(
+                false,
+                1,
+                "A bookie that holds ledgers is not running",
+                "start it, even with an empty disk; otherwise its ledgers are re-replicated to a spare bookie"),
+        BOOKIE_READ_ONLY(false, 1, "A bookie is read-only", "free space on its disk, or enlarge the disk"),
+        TOO_FEW_BOOKIES(true, 1, "Too few bookies are writable", "start more bookies, or free space on their disks"),
+        BOOKIES_FULL(
+                true,
+                1,
+                "The bookies are nearly full, so writers are paused",
+                "check that long-term storage accepts data, or give the bookies more disk space"),
+        LEDGERS_UNDER_REPLICATED(
+                false,
+                5,
+                "Ledgers of a partition lack a replica",
+                "stop no other bookie until re-replication has finished; it needs a spare writable bookie"),
+        LEDGERS_UNRECOVERABLE(
+                true,
+                1,
+                "Ledgers of a partition have no usable replica",
+                "start the missing bookies; if their disks are lost, run headrace cluster recover, and if that"
+                        + " fails, see headrace cluster rebuild --help"),
 
         // Long-term storage
         DATA_DAMAGED(

@@ -3,6 +3,7 @@ package io.headrace.server.launch;
 
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.bookkeeper.LostBookie;
+import io.headrace.persistence.bookkeeper.ReplicationReport;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.health.Problem;
 import io.headrace.server.node.ClusterProblems;
@@ -168,33 +169,57 @@ public final class ClusterCommands {
     }
 
     /**
-     * Restores the missing copies of a lost bookie's data.
+     * Declares bookies lost and restores their replicas at once.
      *
+     * @param bookie the id of a bookie; empty for all that are not running
      * @param logs how to reach bookies, and where they are
-     * @return false if something could not be copied
+     * @return false if a partition still lacks replicas
      * @throws CommandException if that bookie is running, or is not missing
      */
     boolean recover(String bookie, LogOptions logs) throws InterruptedException {
+        Set<String> missing;
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, MILLIS)) {
             if (admin.bookies().stream().anyMatch(there -> there.name().equals(bookie))) {
                 throw CommandException.failed(
-                        bookie + " is running and has its data; to remove it for good, stop it first");
+                        bookie + " is running and has its data; to remove it permanently, stop it first");
             }
-            if (!admin.missingBookies().contains(bookie)) {
-                throw CommandException.failed(
-                        "no bookie " + bookie + " is missing; headrace doctor names those that are");
-            }
-            out.println("restoring the copies of " + bookie);
-            int lacking = LostBookie.recover(bookie, logs);
-            if (lacking > 0) {
-                out.printf(
-                        "%d ledgers still lack a copy: start another bookie if there are too few, and try again%n",
-                        lacking);
-                return false;
-            }
-            admin.forgetBookie(bookie);
-            out.println("all copies are restored, and " + bookie + " is no longer expected back");
-            return true;
+            missing = new TreeSet<>(admin.missingBookies());
         }
+        missing.addAll(ReplicationReport.read(logs).missing());
+        if (!bookie.isEmpty() && !missing.contains(bookie)) {
+            throw CommandException.failed("no bookie " + bookie + " is missing; headrace doctor names those that are");
+        }
+        for (String lost : bookie.isEmpty() ? missing : Set.of(bookie)) {
+            out.println(lost + " is no longer expected back; restoring its replicas");
+            LostBookie.recover(lost, logs);
+        }
+        return printReplication(ReplicationReport.read(logs));
+    }
+
+    /** Prints the partitions that lack replicas, and changes nothing. Returns whether all replicas exist and are verified. */
+    boolean checkReplication(LogOptions logs) throws InterruptedException {
+        // Fails with a clear message if ZooKeeper cannot be reached.
+        ClusterAdmin.connect(zooKeeper, MILLIS).close();
+        ReplicationReport report = ReplicationReport.read(logs);
+        report.verifying().forEach(bookie -> out.println(bookie + " is still verifying its ledgers"));
+        return printReplication(report) && report.isHealthy();
+    }
+
+    private boolean printReplication(ReplicationReport report) {
+        report.missing().forEach(bookie -> out.println(bookie + " holds ledgers but is not running"));
+        report.underReplicated()
+                .forEach((partition, ledgers) -> out.printf(
+                        "%s: ledgers %s lack a replica: %s%n",
+                        partition, ledgers, Problem.Kind.LEDGERS_UNDER_REPLICATED.remedy()));
+        report.unrecoverable()
+                .forEach((partition, ledgers) -> out.printf(
+                        "%s: ledgers %s are still needed, but no running bookie has a verified replica: %s%n",
+                        partition, ledgers, Problem.Kind.LEDGERS_UNRECOVERABLE.remedy()));
+        boolean isComplete =
+                report.underReplicated().isEmpty() && report.unrecoverable().isEmpty();
+        if (isComplete) {
+            out.println("no ledger lacks a replica");
+        }
+        return isComplete;
     }
 }

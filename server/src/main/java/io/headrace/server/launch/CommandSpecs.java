@@ -156,9 +156,21 @@ final class CommandSpecs {
         CommandSpec rebalance =
                 command("rebalance", "Shows the moves of partitions until each is on the node that it belongs to.");
         CommandSpec recover = configured(
-                command("recover", "Restores the missing copies of a lost bookie's data."),
+                command("recover", "Declares bookies lost, and restores their replicas at once."),
                 List.of(Settings.BOOKIE_RACKS));
-        recover.addPositional(argument("0", String.class, "BOOKIE", "Its name, as headrace doctor shows it."));
+        recover.addPositional(argument(
+                        "0",
+                        String.class,
+                        "BOOKIE",
+                        "Its name, as headrace doctor shows it. Default: all that are not running.")
+                .toBuilder()
+                .arity("0..1")
+                .required(false)
+                .build());
+        recover.addOption(OptionSpec.builder("--check")
+                .type(boolean.class)
+                .description("Changes nothing; exits with 1 unless all replicas exist and are verified.")
+                .build());
         for (CommandSpec command : List.of(status, drain, weigh, rebalance, recover)) {
             command.addOption(ofCluster(Settings.ZOOKEEPER, "The cluster's ZooKeeper"))
                     .addOption(ofCluster(

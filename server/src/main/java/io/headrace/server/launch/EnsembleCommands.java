@@ -43,7 +43,13 @@ public final class EnsembleCommands {
         InetAddress host = settings.get(Settings.HOST);
         String advertised = Exposure.of(settings).advertised();
         BookieOptions options = new BookieOptions(
-                settings.get(Settings.DATA), zooKeeper, host, advertised, port, ClusterSecurity.ofServer(settings));
+                settings.get(Settings.DATA),
+                zooKeeper,
+                host,
+                advertised,
+                port,
+                ClusterSecurity.ofServer(settings),
+                settings.get(Settings.BOOKIE_TIMEOUT));
         return Server.start(started -> {
             started.add("bookie", BookieMember.start(options, FatalErrors::endNow), BookieMember::close);
             return new JsonObject().put("bookie", new Endpoint(advertised, port).toString());
@@ -108,6 +114,7 @@ public final class EnsembleCommands {
                         Settings.CLUSTER_CERTIFICATE,
                         Settings.CLUSTER_TRUST,
                         Settings.ZOOKEEPER,
+                        Settings.BOOKIE_TIMEOUT,
                         Settings.LOG_LEVEL,
                         Settings.LOG_FORMAT)
                 : List.of(

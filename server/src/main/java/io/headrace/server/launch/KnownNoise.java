@@ -2,9 +2,11 @@
 package io.headrace.server.launch;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps messages of libraries out of the log that look alarming but belong to normal runs. Each line is as narrow as
@@ -12,7 +14,7 @@ import java.util.List;
  */
 public final class KnownNoise extends Filter<ILoggingEvent> {
 
-    /** A message to leave out: its logger, how it starts, and the class of its exception, empty for any. */
+    /** A message to leave out: its logger, how it starts, and the class of its exception or of a cause, empty for any. */
     private record Line(String logger, String start, String cause) {
         Line(String logger, String start) {
             this(logger, start, "");
@@ -21,15 +23,18 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
         boolean is(ILoggingEvent event) {
             return event.getLoggerName().equals(logger)
                     && event.getFormattedMessage().startsWith(start)
-                    && (cause.isEmpty()
-                            || (event.getThrowableProxy() != null
-                                    && event.getThrowableProxy().getClassName().equals(cause)));
+                    && (cause.isEmpty() || hasCause(event.getThrowableProxy()));
+        }
+
+        private boolean hasCause(@Nullable IThrowableProxy thrown) {
+            return thrown != null && (thrown.getClassName().equals(cause) || hasCause(thrown.getCause()));
         }
     }
 
     private static final String REJECTED = "java.util.concurrent.RejectedExecutionException";
 
     private static final String BOOKIE_CONNECTION = "org.apache.bookkeeper.proto.BookieRequestHandler";
+    private static final String REPLICATION = "org.apache.bookkeeper.replication.ReplicationWorker";
     private static final String UNHANDLED = "Unhandled exception occurred in I/O thread";
 
     private static final List<Line> LINES = List.of(
@@ -38,6 +43,10 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
             // First start of several bookies at once: one of them makes the paths in ZooKeeper, and the others find
             // them.
             new Line("org.apache.bookkeeper.discover.ZKRegistrationManager", "Ledger root path already exists"),
+            // First start of a cluster: the auditor has not checked the ledgers before.
+            new Line(
+                    "org.apache.bookkeeper.meta.ZkLedgerUnderreplicationManager",
+                    "checkAllLedgersCtimeZnode is not yet"),
             // Every start: optional features that are not used here.
             new Line("org.apache.zookeeper.server.ServerCnxnFactory", "maxCnxns is not configured"),
             new Line(
@@ -70,6 +79,9 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
                     "io.netty.bootstrap.ServerBootstrap",
                     "Failed to register an accepted channel",
                     "java.lang.IllegalStateException"),
+            // Every shutdown of a bookie: the idle worker of AutoRecovery is stopped by an interrupt.
+            new Line(REPLICATION, "Interrupted"),
+            new Line(REPLICATION, "UnavailableException", "java.lang.InterruptedException"),
             // Every shutdown: two threads of the bookie both shut it down, and the second finds that done.
             new Line("org.apache.bookkeeper.client.BookKeeper", "The mainWorkerPool did not shutdown cleanly"),
             new Line("org.apache.bookkeeper.bookie.BookieImpl", "Got Exception while trying to shutdown", REJECTED),

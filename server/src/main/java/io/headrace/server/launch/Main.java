@@ -312,7 +312,10 @@ public final class Main {
                 LogOptions logs = LogOptions.of(zooKeeper)
                         .withRacks(settings.get(Settings.BOOKIE_RACKS))
                         .withCertificate(certificate);
-                return commands.recover(bookie, logs) ? 0 : FAILED;
+                boolean isReplicated = command.hasMatchedOption("--check")
+                        ? commands.checkReplication(logs)
+                        : commands.recover(bookie, logs);
+                return isReplicated ? 0 : FAILED;
             }
             case "drain" -> commands.weigh(command.matchedPositionalValue(0, ""), 0);
             default -> {

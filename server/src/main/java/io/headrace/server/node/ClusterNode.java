@@ -156,11 +156,15 @@ public final class ClusterNode {
 
         WireNode wire = faces.node(all.segments);
         wire.deferRequests(new Transit(partition -> !all.state.isElsewhere(partition), HandOvers.LIMIT));
-        vertx.setPeriodic(HOLD_MILLIS, id -> wire.holdAppends(tier2.holdsWriters(() -> false)));
+        vertx.setPeriodic(HOLD_MILLIS, id -> wire.holdAppends(tier2.holdsWriters(logs.space()::isShort)));
         ClusterWatch watch = watch(vertx, self.node(), counts, all.state, registry);
         Health health = new Health(host, wire.counters(), Optional.empty(), tier2, Optional.of(watch));
         health.watch(checkpoints);
         watch.reportProblems(health::reportedProblems);
+        BookieHealth bookies =
+                new BookieHealth(logs, settings.get(Settings.BOOKIES).ensemble());
+        health.addSource(bookies::problems);
+        metrics.metrics().add(bookies::addTo);
         metrics.health(health);
         metrics.partitions(host);
         metrics.logs(logs::numbers);

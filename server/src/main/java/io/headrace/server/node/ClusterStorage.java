@@ -138,6 +138,7 @@ final class ClusterStorage {
             if (settings.get(Settings.ROLES).contains(Role.STORE)
                     || settings.get(Settings.ROLES).contains(Role.CONTROLLER)) {
                 logs.verifyWritable();
+                logs.monitorBookies();
             }
             return logs;
         } catch (LogException | InterruptedException e) {

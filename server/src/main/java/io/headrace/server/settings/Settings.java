@@ -343,6 +343,14 @@ public final class Settings {
             "For nodes of a cluster: the rack, or region and rack, of each host with bookies. The copies of an entry go"
                     + " to different racks where possible. Use the same value on all nodes.");
 
+    public static final Setting<Duration> BOOKIE_TIMEOUT = Setting.time(
+            "bookie-timeout",
+            Duration.ofSeconds(2),
+            Duration.ofMinutes(10),
+            Duration.ofSeconds(30),
+            "For bookies: timeout of the session with ZooKeeper, and how long after its end the other bookies start to"
+                    + " restore the replicas of a missing bookie. Use the same value on all bookies.");
+
     public static final Setting<Optional<Path>> CLUSTER_CERTIFICATE = Setting.file(
             "cluster-certificate",
             "For all processes of a cluster with security=on, and commands that look at one: the certificate by which the"
@@ -431,6 +439,7 @@ public final class Settings {
             WEIGHT,
             BOOKIES,
             BOOKIE_RACKS,
+            BOOKIE_TIMEOUT,
             CLUSTER_CERTIFICATE,
             CLUSTER_TRUST,
             SESSION_TIMEOUT,
@@ -447,6 +456,7 @@ public final class Settings {
             WEIGHT,
             BOOKIES,
             BOOKIE_RACKS,
+            BOOKIE_TIMEOUT,
             CLUSTER_CERTIFICATE,
             CLUSTER_TRUST,
             SESSION_TIMEOUT,

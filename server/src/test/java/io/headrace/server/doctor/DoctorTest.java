@@ -307,7 +307,8 @@ final class DoctorTest {
         Endpoint gone = new Endpoint("127.0.0.1", closed);
         ClusterChecks.bookies(List.of(new ClusterAdmin.Bookie("b3", Optional.of(gone), false)), two, findings);
         found(Level.PROBLEM, "bookie", "b3 cannot be reached from here at " + gone);
-        ClusterChecks.missing(List.of("b4"), findings);
+        ClusterChecks.missing(List.of("b4", "b5"), Set.of("b4"), findings);
+        found(Level.WARNING, "bookie", "b5 is not there");
         found(Level.PROBLEM, "bookie", "b4 is not there");
         NodeInfo node = new NodeInfo("n2", gone, gone, gone, gone, EnumSet.allOf(Role.class), 1);
         ClusterChecks.address(node, "store", gone, "advertised-store", 2, findings);

@@ -81,6 +81,8 @@ final class ClusterCommandsTest {
             String lost = admin.missingBookies().get(0);
             assertThat(recover(lost, ensemble, 0)).contains(lost + " is no longer expected back");
             assertThat(admin.missingBookies()).isEmpty();
+            assertThat(run(ensemble, 0, "recover")).contains("no ledger lacks a replica");
+            assertThat(run(ensemble, 0, "recover", "--check")).contains("no ledger lacks a replica");
             assertThat(recover(lost, ensemble, 1)).contains("no bookie " + lost + " is missing; headrace doctor");
         }
     }

@@ -191,18 +191,6 @@ public final class ClusterAdmin implements AutoCloseable {
         return List.copyOf(missing);
     }
 
-    /** Removes a bookie from the list, so that it no longer counts as missing. */
-    public void forgetBookie(String name) throws InterruptedException {
-        String path = KNOWN_BOOKIES + "/" + name;
-        try {
-            client.delete(path, -1);
-        } catch (KeeperException.NoNodeException e) {
-            return; // somebody else was faster
-        } catch (KeeperException e) {
-            throw failed(path, e);
-        }
-    }
-
     private void addBookies(String parent, boolean areReadOnly, List<Bookie> to) throws InterruptedException {
         for (String name : names(parent)) {
             if (!name.equals(READ_ONLY)) {

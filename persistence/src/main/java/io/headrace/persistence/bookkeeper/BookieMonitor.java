@@ -1,0 +1,69 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.persistence.bookkeeper;
+
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.bookkeeper.discover.RegistrationClient;
+import org.apache.zookeeper.KeeperException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps a node's {@link ReplicationReport} current, on a thread of its own. */
+final class BookieMonitor implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(BookieMonitor.class);
+    private static final long CHECK_MILLIS = 2_000;
+
+    /** A report reads the metadata of every ledger, so a healthy one is kept this long unless bookies come or go. */
+    private static final long HEALTHY_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final ScheduledExecutorService executor =
+            Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("bookie-monitor", true));
+    private final BookKeeperMetadata metadata;
+    private final AtomicBoolean haveBookiesChanged = new AtomicBoolean();
+    private volatile Optional<ReplicationReport> report = Optional.empty();
+    private long readAt;
+
+    BookieMonitor(BookKeeperMetadata metadata) {
+        this.metadata = metadata;
+    }
+
+    void start() {
+        RegistrationClient registrations =
+                metadata.client().getMetadataClientDriver().getRegistrationClient();
+        var unusedWritable = registrations.watchWritableBookies(bookies -> haveBookiesChanged.set(true));
+        var unusedReadOnly = registrations.watchReadOnlyBookies(bookies -> haveBookiesChanged.set(true));
+        var unused = executor.scheduleWithFixedDelay(this::check, 0, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    Optional<ReplicationReport> report() {
+        return report;
+    }
+
+    private void check() {
+        boolean isHealthy = report.map(ReplicationReport::isHealthy).orElse(false);
+        if (!haveBookiesChanged.getAndSet(false) && isHealthy && System.nanoTime() - readAt < HEALTHY_NANOS) {
+            return;
+        }
+        try {
+            report = Optional.of(ReplicationReport.read(metadata));
+            readAt = System.nanoTime();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (IOException | KeeperException | RuntimeException e) {
+            haveBookiesChanged.set(true);
+            if (!executor.isShutdown()) {
+                LOG.warn("Cannot check the replication of the ledgers: {}", e.toString());
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        executor.shutdownNow();
+    }
+}

@@ -1,0 +1,79 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.persistence.bookkeeper;
+
+import static io.headrace.persistence.bookkeeper.BookieCluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.engine.log.PartitionLog;
+import io.headrace.persistence.ensemble.BookieOptions;
+import io.headrace.persistence.tls.ProcessCertificate;
+import io.headrace.security.Certificates;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("long")
+final class AutoRecoveryTest {
+    /** In several ledgers, the last of which stays open. */
+    private static final int FRAMES = 55;
+
+    /** The two names of the loopback address stand for two racks. */
+    private static final String RACK_A = "127.0.0.1";
+
+    private static final String RACK_B = "localhost";
+
+    @Test
+    @Timeout(180)
+    void restoresReplicasOfIdleLogAcrossRacksWithTls(@TempDir Path directory) throws Exception {
+        Certificates files = Certificates.ofMachine(
+                Files.createDirectory(directory.resolve("tls")), "machine.pem", List.of(RACK_A, RACK_B));
+        Optional<ProcessCertificate> tls = Optional.of(new ProcessCertificate(files.certificate(), files.authority()));
+        UnaryOperator<BookieOptions> secured = plain -> new BookieOptions(
+                plain.directory(),
+                plain.zooKeeper(),
+                plain.host(),
+                plain.advertised(),
+                plain.port(),
+                tls,
+                Duration.ofSeconds(4));
+        BookieCluster cluster = new BookieCluster(directory);
+        try (TestLog logs = new TestLog("test")) {
+            LogOptions options = cluster.options(2, 2)
+                    .withRollBytes(10_000)
+                    .withSession(8_000)
+                    .withCertificate(tls)
+                    .withRacks(Map.of(RACK_A, "a", RACK_B, "b"));
+            cluster.start(0, RACK_A, secured);
+            cluster.start(1, RACK_B, secured);
+            try (BookKeeperLogStore store = BookKeeperLogStore.connect(options);
+                    BookKeeperMetadata metadata = BookKeeperMetadata.connect(options)) {
+                store.monitorBookies();
+                PartitionLog idle = logs.open(store);
+                logs.append(idle, FRAMES);
+                cluster.stop(1);
+                assertThat(ReplicationReport.read(metadata).missing()).containsExactly(cluster.id(1));
+                assertThat(ReplicationReport.read(metadata).underReplicated()).containsOnlyKeys("test");
+
+                cluster.start(2, RACK_B, secured);
+                cluster.start(3, RACK_A, secured);
+                await(() -> ReplicationReport.read(metadata).isHealthy());
+                await(() -> logs.await(logs.<Boolean>call(callback -> callback.done(idle.failure() != null))));
+
+                cluster.stop(0, 3);
+                assertThat(ReplicationReport.read(metadata).unrecoverable()).isEmpty();
+                cluster.start(4, RACK_A, secured);
+                logs.read(BookieCluster.openWithRetry(logs, store), 1, FRAMES);
+            }
+        } finally {
+            cluster.close();
+        }
+    }
+}
