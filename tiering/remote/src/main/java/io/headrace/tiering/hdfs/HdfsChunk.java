@@ -8,6 +8,7 @@ import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.util.EnumSet;
 import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.fs.StreamCapabilities;
 import org.apache.hadoop.hdfs.DistributedFileSystem;
 import org.apache.hadoop.hdfs.client.HdfsDataOutputStream;
 import org.apache.hadoop.hdfs.client.HdfsDataOutputStream.SyncFlag;
@@ -22,10 +23,22 @@ final class HdfsChunk implements OpenChunk {
     private final Path file;
     private final HdfsDataOutputStream out;
 
+    /**
+     * Takes ownership of the stream. Its capability is checked for each file, because the policy of a directory can change.
+     *
+     * @throws StorageException UNAVAILABLE if the stream would silently ignore hsync
+     */
     HdfsChunk(DistributedFileSystem hdfs, Path file, HdfsDataOutputStream out) {
         this.hdfs = hdfs;
         this.file = file;
         this.out = out;
+        if (!out.hasCapability(StreamCapabilities.HSYNC)) {
+            close();
+            throw new StorageException(
+                    Kind.UNAVAILABLE,
+                    file + " does not support hsync, so writes to it would not be durable; run"
+                            + " `hdfs ec -setPolicy -replicate -path DIRECTORY` on the storage directory");
+        }
     }
 
     /**

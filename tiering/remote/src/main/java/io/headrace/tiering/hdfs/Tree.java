@@ -58,12 +58,15 @@ final class Tree implements DirectoryWalk.Directories {
         return create(file, hdfs.getDefaultBlockSize(file));
     }
 
-    /** Has each block synced when it is complete, since a sync reaches the last block only. */
+    /**
+     * Creates a replicated file even in an erasure-coded directory, because hsync does nothing on an erasure-coded file. Each
+     * block is synced when it is complete, because hsync only reaches the last block.
+     */
     HdfsDataOutputStream create(Path file, long blockSize) throws IOException {
         return (HdfsDataOutputStream) hdfs.create(
                 file,
                 FsPermission.getFileDefault(),
-                EnumSet.of(CreateFlag.CREATE, CreateFlag.SYNC_BLOCK),
+                EnumSet.of(CreateFlag.CREATE, CreateFlag.SYNC_BLOCK, CreateFlag.SHOULD_REPLICATE),
                 BUFFER_BYTES,
                 hdfs.getDefaultReplication(file),
                 blockSize,
