@@ -16,7 +16,7 @@
   <properties>
     <distribution>${project.basedir}/../server/target/headrace</distribution>
     <release>${project.build.directory}/release</release>
-    <java.modules>java.se,jdk.unsupported,jdk.crypto.ec,jdk.crypto.cryptoki,jdk.management,jdk.management.agent,jdk.naming.dns,jdk.net,jdk.zipfs,jdk.jfr,jdk.jcmd,jdk.charsets,jdk.localedata,jdk.security.auth</java.modules>
+    <java.modules>java.se,jdk.unsupported,jdk.crypto.ec,jdk.crypto.cryptoki,jdk.management,jdk.management.agent,jdk.naming.dns,jdk.net,jdk.zipfs,jdk.jfr,jdk.jcmd,jdk.charsets,jdk.localedata,jdk.security.auth,jdk.security.jgss</java.modules>
   </properties>
 
   <dependencies>

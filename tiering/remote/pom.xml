@@ -57,6 +57,13 @@
       <scope>test</scope>
     </dependency>
 
+    <!-- A Kerberos KDC. -->
+    <dependency>
+      <groupId>org.apache.hadoop</groupId>
+      <artifactId>hadoop-minikdc</artifactId>
+      <scope>test</scope>
+    </dependency>
+
     <!-- A server of S3 in the JVM of the test, and what it needs to serve a directory. -->
     <dependency>
       <groupId>org.gaul</groupId>
@@ -92,6 +99,11 @@
     <dependency>
       <groupId>io.headrace</groupId>
       <artifactId>headrace-engine</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.headrace</groupId>
+      <artifactId>headrace-testkit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -29,6 +29,8 @@ final class LocalClusterIT {
                     .contains("the cluster's ZooKeeper is at 127.0.0.1:");
             assertThat(temporary.resolve("data/node-1.log")).content().contains("node node-1 of cluster");
             assertThat(controllers.split(",", -1)).hasSize(3);
+            assertThat(temporary.resolve("archive")).isNotEmptyDirectory();
+            assertThat(temporary.resolve("data/tier2")).doesNotExist();
             members = ProcessHandle.of(cluster.pid()).orElseThrow().children().toList();
             assertThat(members).hasSize(MEMBERS);
             // A slow node is asked again, and may then answer that it has done so already.
@@ -53,6 +55,8 @@ final class LocalClusterIT {
                 temporary,
                 "cluster",
                 "start",
+                "--tier2",
+                temporary.resolve("archive").toUri().toString(),
                 "--data",
                 temporary.resolve("data").toString(),
                 "--controller-port",

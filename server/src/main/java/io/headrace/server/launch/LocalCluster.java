@@ -45,6 +45,7 @@ final class LocalCluster {
             Settings.STORE_PORT,
             Settings.HTTP_PORT,
             Settings.SECURITY,
+            Settings.TIER2,
             Settings.RETENTION_PERIOD,
             Settings.WATERMARK_PERIOD,
             Settings.SCALING_PACE,
@@ -104,6 +105,9 @@ final class LocalCluster {
     }
 
     private Addresses start() throws IOException, InterruptedException {
+        if (settings.get(Settings.TIER2).filter(Settings.NO_TIER2::equals).isPresent()) {
+            throw new StartException("a cluster needs long-term storage: give --tier2 an address, or omit it");
+        }
         Files.createDirectories(directory);
         if (settings.get(Settings.SECURITY) == Settings.Security.ON) {
             Path certificate = ClusterSecurity.prepare(directory.resolve("security"), List.of("127.0.0.1"));
@@ -153,7 +157,9 @@ final class LocalCluster {
                 // Of three bookies one may fail and still leave two to write to.
                 "2/2/2",
                 "--tier2",
-                directory.resolve("tier2").toUri().toString(),
+                settings.get(Settings.TIER2)
+                        .orElse(directory.resolve("tier2").toUri())
+                        .toString(),
                 "--retention-period",
                 settings.text(Settings.RETENTION_PERIOD),
                 "--watermark-period",

@@ -43,7 +43,10 @@ final class RemoteAddressTest {
         assertExplained("hdfs:///headrace", "hdfs://namenode:8020/headrace");
         assertExplained("hdfs://namenode:8020", "hdfs://namenode:8020/headrace");
         assertExplained("hdfs://namenode:8020/", "hdfs://namenode:8020/headrace");
-        assertExplained("hdfs://namenode:8020/a?user=me", "takes conf");
+        assertExplained("hdfs://namenode:8020/a?user=me", "takes block-mib, conf, keytab, principal");
+        assertExplained("hdfs://namenode:8020/a?block-mib=0", "from 1 to 9999");
+        assertExplained("hdfs://namenode:8020/a?principal=me", "both principal and keytab");
+        assertExplained("hdfs://namenode:8020/a?principal=me&keytab=/k", "authentication is not kerberos");
         assertExplained("hdfs://127.0.0.1:1/a?conf=" + empty, "neither core-site.xml nor hdfs-site.xml");
         assertExplained("hdfs://no-such-name-service/a", "?conf=DIRECTORY");
         assertExplained("s3:bucket", "s3://bucket/prefix");

@@ -13,6 +13,7 @@ import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsState;
 import io.headrace.engine.segments.TierRecord;
+import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -65,6 +66,9 @@ final class ChunkJoins {
     private final Set<Long> excluded = new HashSet<>();
 
     private boolean busy;
+
+    /** Whether an abandoned join was logged since the last successful one. */
+    private boolean abandonedReported;
 
     /** Number of the join that was tried last. */
     private long tried;
@@ -299,6 +303,7 @@ final class ChunkJoins {
                     busy = false;
                     backoff.succeeded();
                     new TierRecord.JoinEnded(join.number(), true).logTo(turn);
+                    abandonedReported = false;
                     consider(join.segment());
                 },
                 (failure, turn) -> {
@@ -313,6 +318,8 @@ final class ChunkJoins {
                             join.sources().forEach(source -> excluded.add(source.chunk()));
                         } else if (failure.kind() == Kind.ALREADY_EXISTS) {
                             consider(join.segment());
+                        } else {
+                            reportAbandoned(failure);
                         }
                     } else if (!isFirst && said != join.number()) {
                         said = join.number();
@@ -321,6 +328,13 @@ final class ChunkJoins {
                                 failure.getMessage());
                     }
                 });
+    }
+
+    private void reportAbandoned(StorageException failure) {
+        if (!abandonedReported) {
+            abandonedReported = true;
+            LOG.warn("the storage rejected a join, so small chunks may accumulate: {}", failure.getMessage());
+        }
     }
 
     /**

@@ -63,6 +63,9 @@ final class OpenChunks {
     /** Thousands of chunks may become idle together. Writes wait behind no more than this many of their seals. */
     private static final int SEALED_AT_ONCE = 16;
 
+    /** For how many idle periods no chunk is kept open after the storage was full. */
+    private static final int IDLE_PERIODS_AFTER_FULL = 10;
+
     private final SegmentsState state;
     private final TierLimits limits;
     private final ChunkAccess access;
@@ -78,6 +81,9 @@ final class OpenChunks {
 
     /** Chunks for which the storage was asked to seal them, and has not answered. */
     private int sealing;
+
+    /** Until when all chunks are written whole, in milliseconds since the Unix epoch. */
+    private long wholeChunksUntil = Long.MIN_VALUE;
 
     /** @param sealed is told the segment each time that one of its chunks is sealed */
     OpenChunks(
@@ -110,6 +116,21 @@ final class OpenChunks {
         return users.size() > limits.openChunks();
     }
 
+    /**
+     * Whether the storage was full recently. An open chunk can reserve far more space than it holds (in HDFS a block per replica),
+     * so open chunks are then sealed, and new data is written as whole chunks.
+     */
+    boolean isShortOfSpace(long now) {
+        return now < wholeChunksUntil;
+    }
+
+    private void failed(Pipeline pipeline, StorageException failure, Turn<SegmentCommand, SegmentReply> turn) {
+        if (failure.kind() == StorageException.Kind.FULL) {
+            wholeChunksUntil = turn.now() + IDLE_PERIODS_AFTER_FULL * limits.idleMillis();
+        }
+        caller.failed(pipeline, turn);
+    }
+
     /** Most bytes that the next write for a segment may add to its open chunk, or to a new one. */
     long room(Pipeline pipeline) {
         long own = pipeline.segment.rolloverBytes();
@@ -136,7 +157,7 @@ final class OpenChunks {
                 },
                 (failure, turn) -> {
                     giveUp(number, failure, turn);
-                    caller.failed(pipeline, turn);
+                    failed(pipeline, failure, turn);
                 });
     }
 
@@ -181,7 +202,7 @@ final class OpenChunks {
                     if (!chunk.recorded) {
                         giveUp(chunk.number, failure, turn);
                     }
-                    caller.failed(pipeline, turn);
+                    failed(pipeline, failure, turn);
                 });
     }
 
@@ -202,7 +223,7 @@ final class OpenChunks {
                 },
                 (failure, turn) -> {
                     giveUp(number, failure, turn);
-                    caller.failed(pipeline, turn);
+                    failed(pipeline, failure, turn);
                 });
     }
 
@@ -244,8 +265,8 @@ final class OpenChunks {
     }
 
     /**
-     * The pipeline whose chunk is the longest unused, if that is idle or one too many, and no write to it is under way;
-     * else null. Also null while enough chunks are being sealed.
+     * The pipeline whose chunk is the longest unused, if no write to it is in flight and it is idle, one too many, or space is
+     * short; else null. Also null while enough chunks are being sealed.
      */
     @Nullable
     Pipeline idle(long now) {
@@ -256,7 +277,8 @@ final class OpenChunks {
         boolean isWriting = eldest.step == Pipeline.Step.READY || eldest.step == Pipeline.Step.CALLING;
         boolean isWanted = eldest.chunk != null
                 && eldest.chunk.used > now - limits.idleMillis()
-                && users.size() <= limits.openChunks();
+                && !isOverfull()
+                && !isShortOfSpace(now);
         return isWriting || isWanted ? null : eldest;
     }
 

@@ -320,7 +320,7 @@ final class StorageWriter implements OpenChunks.Caller {
         int newer = pipeline.ahead ? newer(pipeline, extents) : extents.count();
         int first = newer < extents.count() ? newer : oldest;
         chunks.sealUnusable(pipeline, turn);
-        if (pipeline.chunk == null && pipeline.batch == null && isToBeOpened(segment)) {
+        if (pipeline.chunk == null && pipeline.batch == null && isToBeOpened(segment, turn.now())) {
             call(pipeline);
             chunks.open(pipeline);
             return;
@@ -351,8 +351,9 @@ final class StorageWriter implements OpenChunks.Caller {
     }
 
     /** Whether the next data of a segment goes into a chunk that stays open, not into one that is made at once. */
-    private boolean isToBeOpened(Segment segment) {
+    private boolean isToBeOpened(Segment segment, long now) {
         return access.readableBeforeSeal()
+                && !chunks.isShortOfSpace(now)
                 && !chunks.isOverfull()
                 && !(chunks.isCrowded() && segment.logBytes() <= MIN_OPEN_CHUNK_BYTES);
     }

@@ -15,13 +15,24 @@ import org.jspecify.annotations.Nullable;
  */
 final class HadoopSettings {
     private static final Map<String, String> INSTEAD_OF_DEFAULTS = Map.of(
-            "ipc.client.connect.timeout", "5000",
-            "ipc.client.connect.max.retries", "2",
-            "ipc.client.connect.max.retries.on.timeouts", "2",
+            // Renew tickets before they expire, not only after a connection has been rejected.
+            "hadoop.kerberos.keytab.login.autorenewal.enabled",
+            "true",
+            "ipc.client.connect.timeout",
+            "5000",
+            // By default, retries of an unreadable block take up to 27 s, nearly the whole deadline of the read.
+            "dfs.client.retry.window.base",
+            "300",
+            "ipc.client.connect.max.retries",
+            "2",
+            "ipc.client.connect.max.retries.on.timeouts",
+            "2",
             // The end of a file or block waits for the data node's report. That comes at once, so ask after 10 ms, not
             // after 400 ms.
-            "dfs.client.block.write.locateFollowingBlock.initial.delay.ms", "10",
-            "dfs.client.block.write.locateFollowingBlock.retries", "11");
+            "dfs.client.block.write.locateFollowingBlock.initial.delay.ms",
+            "10",
+            "dfs.client.block.write.locateFollowingBlock.retries",
+            "11");
 
     private HadoopSettings() {}
 

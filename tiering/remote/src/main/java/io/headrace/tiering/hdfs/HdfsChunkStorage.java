@@ -18,13 +18,15 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.UUID;
+import java.util.stream.Stream;
 import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.BlockLocation;
 import org.apache.hadoop.fs.FSDataInputStream;
 import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Options.Rename;
 import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.hdfs.BlockMissingException;
 import org.apache.hadoop.hdfs.DistributedFileSystem;
 import org.apache.hadoop.hdfs.client.HdfsDataInputStream;
 import org.jspecify.annotations.Nullable;
@@ -48,29 +50,30 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
     private final Path root;
     private final Tree tree;
     private final LeaseRecovery leases;
+    private final long openBlockBytes;
 
-    HdfsChunkStorage(DistributedFileSystem hdfs, Path root, StorageOptions options) {
+    private HdfsChunkStorage(DistributedFileSystem hdfs, Path root, long openBlockBytes, StorageOptions options) {
         super(hdfs.getUri() + root.toString(), options);
         this.hdfs = hdfs;
         this.root = root;
         this.tree = new Tree(hdfs, root);
         this.leases = new LeaseRecovery(hdfs);
+        this.openBlockBytes = openBlockBytes;
     }
 
     /**
      * Opens a directory of HDFS, which is made when the first chunk is. Does not ask the name node yet.
      *
      * @param directory {@code hdfs://host:port/path} or {@code hdfs://nameservice/path}
-     * @param configuration directory with Hadoop's configuration files, or null if none is needed
+     * @param openBlockBytes block size of chunks whose length is not known in advance
      * @throws StorageException BAD_REQUEST if that cannot be a directory of HDFS
      */
-    public static HdfsChunkStorage open(
-            URI directory, java.nio.file.@Nullable Path configuration, StorageOptions options) {
-        Configuration settings = HadoopSettings.load(configuration);
+    static HdfsChunkStorage open(URI directory, Configuration settings, long openBlockBytes, StorageOptions options) {
         try {
             FileSystem opened = FileSystem.newInstance(directory, settings);
             if (opened instanceof DistributedFileSystem hdfs) {
-                HdfsChunkStorage storage = new HdfsChunkStorage(hdfs, new Path(directory.getPath()), options);
+                HdfsChunkStorage storage =
+                        new HdfsChunkStorage(hdfs, new Path(directory.getPath()), openBlockBytes, options);
                 storage.inBackground("looking for unfinished files", () -> storage.tree.dropTemporary(LEFT_BEHIND));
                 return storage;
             }
@@ -94,9 +97,10 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected void put(ChunkName chunk, ByteBuf bytes) throws IOException {
-        Path temporary = new Path(tree.temporary(), UUID.randomUUID().toString());
+        Path temporary = tree.newTemporary();
         try {
-            HdfsChunk open = new HdfsChunk(hdfs, temporary, tree.create(temporary));
+            HdfsChunk open =
+                    new HdfsChunk(hdfs, temporary, tree.create(temporary, tree.blockSizeFor(bytes.readableBytes())));
             try {
                 if (bytes.isReadable()) {
                     open.append(0, bytes);
@@ -142,7 +146,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
     protected OpenChunk create(ChunkName chunk) throws IOException {
         Path file = tree.file(chunk);
         try {
-            return new HdfsChunk(hdfs, file, tree.create(file));
+            return new HdfsChunk(hdfs, file, tree.create(file, tree.blockSizeFor(openBlockBytes)));
         } catch (IOException e) {
             throw inTheWay(chunk, e);
         }
@@ -181,6 +185,17 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
             } catch (EOFException e) {
                 long size = ((HdfsDataInputStream) in).getVisibleLength();
                 throw beyond(chunk, offset + length, size);
+            } catch (BlockMissingException e) {
+                // DataNodes that are merely down cause the same exception.
+                if (Stream.of(hdfs.getFileBlockLocations(tree.file(chunk), offset, length))
+                        .anyMatch(BlockLocation::isCorrupt)) {
+                    throw new StorageException(
+                            Kind.CORRUPT,
+                            "all replicas of a block of chunk " + chunk.name()
+                                    + " are corrupt; inspect it with hdfs fsck",
+                            e);
+                }
+                throw e;
             }
         }
     }
@@ -230,7 +245,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected void merge(ChunkName target, List<ChunkName> sources, List<Long> lengths) throws IOException {
-        new Concat(this, target, sources, lengths).run();
+        new ChunkMerge(this, target, sources, lengths).run();
     }
 
     @Override

@@ -5,12 +5,15 @@ import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import java.io.FileNotFoundException;
 import java.io.IOException;
+import javax.security.sasl.SaslException;
 import org.apache.hadoop.fs.ChecksumException;
 import org.apache.hadoop.fs.ClusterStorageCapacityExceededException;
 import org.apache.hadoop.fs.FileAlreadyExistsException;
 import org.apache.hadoop.hdfs.protocol.AlreadyBeingCreatedException;
+import org.apache.hadoop.hdfs.protocol.DSQuotaExceededException;
 import org.apache.hadoop.ipc.RemoteException;
 import org.apache.hadoop.security.AccessControlException;
+import org.apache.hadoop.security.KerberosAuthException;
 import org.jspecify.annotations.Nullable;
 
 /** Translates exceptions of HDFS. Those of the name node come wrapped, and some are wrapped in exceptions of a stream. */
@@ -18,7 +21,22 @@ final class HdfsErrors {
     private HdfsErrors() {}
 
     static StorageException of(String what, IOException e, String storage) {
-        if (find(e, ClusterStorageCapacityExceededException.class) != null) {
+        if (isUnauthenticated(e)) {
+            return new StorageException(
+                    Kind.UNAVAILABLE,
+                    what + " failed: Kerberos authentication failed (" + firstLine(e)
+                            + "); check conf, principal and keytab in the HDFS address, the KDC, and the clocks",
+                    e);
+        }
+        if (find(e, DSQuotaExceededException.class) != null) {
+            return new StorageException(
+                    Kind.FULL,
+                    what + " failed: the space quota of " + storage + " is exhausted (" + firstLine(e)
+                            + "). Each open chunk reserves a whole block per replica; raise the quota, lower block-mib"
+                            + " in the HDFS address, or delete data if `hdfs dfs -du` shows that it fills the quota",
+                    e);
+        }
+        if (isFull(e)) {
             return new StorageException(
                     Kind.FULL,
                     what + " failed: there is no room left in " + storage + " (" + firstLine(e)
@@ -54,6 +72,19 @@ final class HdfsErrors {
                 Kind.UNAVAILABLE,
                 what + " failed (" + firstLine(e) + "); its outcome is unknown. Check " + storage + ", and try again",
                 e);
+    }
+
+    static boolean isFull(IOException e) {
+        return find(e, ClusterStorageCapacityExceededException.class) != null;
+    }
+
+    /** Hadoop reports mismatched authentication methods with the same exception as missing permissions. */
+    private static boolean isUnauthenticated(IOException e) {
+        String message = firstLine(e);
+        return find(e, SaslException.class) != null
+                || find(e, KerberosAuthException.class) != null
+                || message.contains("authentication is not enabled")
+                || message.contains("Client cannot authenticate via");
     }
 
     /** Whether the name node says for certain that there is no such file. */

@@ -30,13 +30,6 @@ final class LeaseRecovery {
         }
     }
 
-    /** Truncates a file to {@code length} bytes. */
-    void truncate(Path file, long length) throws IOException {
-        if (!hdfs.truncate(file, length)) {
-            recover(file);
-        }
-    }
-
     private static void pause(long millis) throws IOException {
         try {
             TimeUnit.MILLISECONDS.sleep(millis);

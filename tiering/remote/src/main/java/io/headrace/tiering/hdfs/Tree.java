@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.UUID;
 import org.apache.hadoop.fs.CreateFlag;
 import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.Path;
@@ -28,6 +29,7 @@ final class Tree implements DirectoryWalk.Directories {
     private static final Logger LOG = LoggerFactory.getLogger(Tree.class);
     private static final String TEMPORARY = ".temporary";
     private static final int BUFFER_BYTES = 64 << 10;
+    private static final long MIB = 1 << 20;
 
     private final DistributedFileSystem hdfs;
     private final Path root;
@@ -41,7 +43,12 @@ final class Tree implements DirectoryWalk.Directories {
         return path(chunk.segments());
     }
 
-    Path temporary() {
+    /** A unique name for a file that is renamed when it is complete. */
+    Path newTemporary() {
+        return new Path(temporary(), UUID.randomUUID().toString());
+    }
+
+    private Path temporary() {
         return new Path(root, TEMPORARY);
     }
 
@@ -53,9 +60,13 @@ final class Tree implements DirectoryWalk.Directories {
         return path;
     }
 
-    /** Creates a file, and its directories, if there is none. */
-    HdfsDataOutputStream create(Path file) throws IOException {
-        return create(file, hdfs.getDefaultBlockSize(file));
+    /**
+     * The smallest block size, in whole mebibytes, that holds {@code bytes}, within the NameNode's minimum and the site's default. While a
+     * file is open, its last block counts against the space quota in full.
+     */
+    long blockSizeFor(long bytes) {
+        long needed = Math.max(bytes, hdfs.getConf().getLongBytes("dfs.namenode.fs-limits.min-block-size", MIB));
+        return Math.min(Math.max(1, (needed + MIB - 1) / MIB) * MIB, hdfs.getDefaultBlockSize(root));
     }
 
     /**

@@ -1,8 +1,15 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Chunks as files of HDFS. Everything runs on the storage's workers and may block; nothing is acknowledged that the data
- * nodes have not synced. The only package that knows Hadoop.
+ * Stores chunks as HDFS files; the only package that uses Hadoop. Operations run on the storage's worker threads and may block.
+ *
+ * <ul>
+ *   <li>A write is acknowledged after the DataNodes have synced it. Erasure-coded files cannot sync, so {@code Tree} creates
+ *       replicated files only, and {@code HdfsChunk} verifies the capability of each stream.
+ *   <li>An open file reserves a whole block per replica of the space quota, so block sizes are chosen per file.
+ *   <li>{@code ChunkMerge} copies the chunks that the NameNode cannot concatenate.
+ *   <li>{@code KerberosLogin} logs the process in. Hadoop's client renews tickets and fails over between NameNodes.
+ * </ul>
  */
 @NullMarked
 package io.headrace.tiering.hdfs;

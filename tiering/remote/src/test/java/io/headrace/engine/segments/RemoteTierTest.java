@@ -3,6 +3,9 @@ package io.headrace.engine.segments;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.engine.segments.tier.Tier;
+import io.headrace.engine.segments.tier.TierLimits;
+import io.headrace.engine.segments.tier.TierOptions;
 import io.headrace.engine.segments.tier.TierStatus;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
@@ -43,6 +46,31 @@ class RemoteTierTest {
                         ChunkStorages.open(URI.create("hdfs://" + cluster.address() + "/headrace?conf=" + conf))) {
             TieredPartition.live(storage);
             outages(cluster, storage);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void closesOpenChunksWhenTheirReservationsExhaustHdfsQuota() throws Exception {
+        Path conf = MiniHdfs.writeConfiguration(Files.createDirectory(directory.resolve("conf")));
+        TierLimits neverIdle = new TierLimits(256 << 10, 512 << 10, 1 << 20, 4, 64, 3_600_000, 8);
+        TierOptions options = new TierOptions(64 << 10, 20, 1 << 20, neverIdle);
+        try (MiniHdfs cluster = MiniHdfs.start(directory.resolve("dfs"))) {
+            cluster.createWithQuota("/headrace", 6 << 20);
+            try (ChunkStorage storage =
+                            ChunkStorages.open(URI.create("hdfs://" + cluster.address() + "/headrace?conf=" + conf));
+                    TieredPartition partition =
+                            new TieredPartition(storage, options, Tier.blocks(TieredPartition.BLOCKS_BYTES, 1))) {
+                for (int i = 0; i < 20; i++) {
+                    partition.open("a/b/" + i);
+                    partition.append("a/b/" + i, 100);
+                }
+                partition.untilFlushed();
+                partition.crash();
+                for (int i = 0; i < 20; i++) {
+                    partition.check("a/b/" + i, 0);
+                }
+            }
         }
     }
 

@@ -162,4 +162,13 @@ final class HdfsChunkStorageTest extends ChunkStorageContract {
     void nothingIsBelowAChunk() {
         assertThatNothingIsBelowAChunk();
     }
+
+    @Test
+    void reportsBlockWithoutIntactReplicaAsCorrupt() throws IOException {
+        Chunks chunks = chunks();
+        chunks.put(name("a"), Bytes.of(1, 1_000));
+        var blocks = hdfs.client().getClient().getLocatedBlocks(file(name("a")).toString(), 0);
+        hdfs.cluster().corruptReplica(0, blocks.get(0).getBlock());
+        assertFails(Kind.CORRUPT, () -> chunks.read(name("a"), 0, 1_000));
+    }
 }

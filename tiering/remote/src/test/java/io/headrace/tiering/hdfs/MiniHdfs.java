@@ -9,6 +9,7 @@ import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.hdfs.DistributedFileSystem;
 import org.apache.hadoop.hdfs.HdfsConfiguration;
 import org.apache.hadoop.hdfs.MiniDFSCluster;
+import org.apache.hadoop.hdfs.protocol.HdfsConstants;
 
 /** A name node and a data node in this JVM, on 127.0.0.1. Blocks have a mebibyte, so that chunks have several. */
 public final class MiniHdfs implements AutoCloseable {
@@ -81,5 +82,12 @@ public final class MiniHdfs implements AutoCloseable {
     @Override
     public void close() {
         cluster.shutdown(true);
+    }
+
+    /** Creates a directory with a space quota in bytes. */
+    public void createWithQuota(String directory, long bytes) throws IOException {
+        var path = new org.apache.hadoop.fs.Path(directory);
+        client().mkdirs(path);
+        client().setQuota(path, HdfsConstants.QUOTA_DONT_SET, bytes);
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.tiering.Bytes;
+import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.Chunks;
@@ -41,6 +42,7 @@ final class ProductionHdfsTest {
     private static final int MIB = 1 << 20;
     private static final String POLICY = "XOR-2-1-1024k";
     private static final String KEY = "zone-key";
+    private static final List<ChunkSlice> SOURCES = List.of(new ChunkSlice("a", 70_000), new ChunkSlice("b", 500));
 
     @TempDir
     static java.nio.file.Path temporary;
@@ -134,5 +136,88 @@ final class ProductionHdfsTest {
         assertThatThrownBy(() -> new HdfsChunk(admin, file, striped))
                 .isInstanceOf(StorageException.class)
                 .hasMessageContaining("does not support hsync");
+    }
+
+    @Test
+    void continuesOpenChunkAfterNameNodeFailover() throws IOException {
+        Chunks chunks = open(directory("failover", 10_240));
+        Chunks.Writer writer = chunks.create("a");
+        writer.write(0, Bytes.of(1, 1_000));
+        cluster.transitionToStandby(0);
+        cluster.transitionToActive(1);
+        writer.write(1_000, Bytes.of(1, 1_000, 69_000));
+        writer.seal();
+        chunks.put("b", Bytes.of(2, 500));
+        assertMerges(chunks);
+    }
+
+    private static void assertMerges(Chunks chunks) {
+        assertThat(chunks.merge("merged", SOURCES)).isEqualTo(70_500);
+        assertThat(chunks.merge("merged", SOURCES)).as("repeated").isEqualTo(70_500);
+        assertThat(chunks.read("merged", 0, 70_000)).isEqualTo(Bytes.of(1, 70_000));
+        assertThat(chunks.read("merged", 70_000, 500)).isEqualTo(Bytes.of(2, 500));
+        assertThat(chunks.exists("a")).isFalse();
+        assertThat(chunks.exists("b")).isFalse();
+    }
+
+    /** Version 0.1.0 wrote erasure-coded chunks. */
+    @Test
+    void mergesErasureCodedChunksWithoutLeakingQuota() throws IOException {
+        Path directory = directory("legacy", 10_240);
+        admin.setErasureCodingPolicy(directory, POLICY);
+        try (OutputStream a = admin.create(new Path(directory, "a"));
+                OutputStream b = admin.create(new Path(directory, "b"))) {
+            a.write(Bytes.of(1, 70_000));
+            b.write(Bytes.of(2, 500));
+        }
+        Chunks chunks = open(directory);
+        assertThat(chunks.read("b", 0, 500)).isEqualTo(Bytes.of(2, 500));
+        assertMerges(chunks);
+        chunks.delete("merged");
+        assertThat(admin.getQuotaUsage(directory).getSpaceConsumed()).isZero();
+    }
+
+    @Test
+    void syncsAndMergesInEncryptionZone() throws IOException {
+        Path directory = directory("zone", 10_240);
+        admin.createEncryptionZone(directory, KEY);
+        Chunks chunks = open(directory);
+        assertWriteSurvivesWriter(chunks, directory);
+        chunks.put("a", Bytes.of(1, 70_000));
+        chunks.put("b", Bytes.of(2, 500));
+        assertMerges(chunks);
+        assertThat(admin.getFileStatus(new Path(directory, "merged")).isEncrypted())
+                .isTrue();
+
+        // A crash between the rename of the copy and the deletion of its sources leaves a source behind.
+        chunks.put("b", Bytes.of(2, 500));
+        assertMerges(chunks);
+    }
+
+    @Test
+    void fortyOpenChunksFitIntoQuotaOfTenGibibytes() throws IOException {
+        Path directory = directory("forty", 10_240);
+        Chunks chunks = open(directory);
+        for (int i = 0; i < 40; i++) {
+            chunks.create("chunk-" + i).write(0, Bytes.of(i, 100));
+        }
+        assertThat(admin.getQuotaUsage(directory).getSpaceConsumed()).isEqualTo(40L * 48 * MIB);
+    }
+
+    @Test
+    void storesWholeChunksWhenQuotaHasNoRoomForOpenOnes() throws IOException {
+        Path directory = directory("tight", 8);
+        Chunks chunks = open(directory);
+        chunks.put("a", Bytes.of(1, 70_000));
+        chunks.put("b", Bytes.of(2, 600));
+        assertThatThrownBy(() -> chunks.create("open").write(0, Bytes.of(1, 100)))
+                .hasMessageContaining("reserves a whole block");
+
+        admin.setQuota(directory, HdfsConstants.QUOTA_DONT_SET, MIB);
+        assertThatThrownBy(() -> chunks.merge("merged", SOURCES))
+                .isInstanceOfSatisfying(
+                        StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.REFUSED));
+        admin.setQuota(directory, HdfsConstants.QUOTA_DONT_SET, 8 * MIB);
+        assertMerges(chunks);
     }
 }
