@@ -194,4 +194,14 @@ public final class ReaderGroup {
         List<StreamCut> all = List.copyOf(cuts);
         return own.loop().completable(() -> control.release(all));
     }
+
+    /**
+     * Moves the group past damaged ranges that an operator has skipped. This is needed only for readers of the Pravega client, which
+     * cannot skip by themselves. It affects segments that no reader owns and whose next event is in such a range.
+     *
+     * @return the new offsets, by segment; fails with {@link ConflictException} if a reader acquires such a segment meanwhile
+     */
+    public Single<SortedMap<String, Long>> skipDamage() {
+        return own.loop().single(control::skipDamage);
+    }
 }

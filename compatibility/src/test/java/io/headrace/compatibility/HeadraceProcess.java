@@ -202,4 +202,12 @@ final class HeadraceProcess implements Server {
         }
         return matcher;
     }
+
+    /** A command of the packaged program that talks to this server. */
+    ProcessBuilder command(String... words) {
+        List<String> line = new ArrayList<>(List.of(launcher.toString()));
+        line.addAll(List.of(words));
+        line.addAll(List.of("--controller", controller().getAuthority(), "--http", http().getAuthority()));
+        return new ProcessBuilder(line);
+    }
 }

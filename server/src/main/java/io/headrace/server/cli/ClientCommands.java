@@ -51,6 +51,7 @@ public final class ClientCommands {
             Place.verb("read", ReadCommands.class),
             Place.verb("tail", ReadCommands.class),
             Place.verb("tier", TierCommand.class),
+            Place.verb("verify", VerifyCommand.class),
             Place.verb("audit", AuditCommand.class),
             Place.verb(CompletionCommand.NAME, CompletionCommand.class),
             Place.noun("scope", ScopeCommands.class),
@@ -59,6 +60,7 @@ public final class ClientCommands {
             Place.noun("reader-group", GroupCommands.class),
             Place.noun("kvt", TableCommands.class),
             Place.noun("mirror", MirrorCommands.class),
+            Place.noun("damage", DamageCommands.class),
             Place.noun("bench", BenchCommands.class),
             Place.noun("context", ContextCommands.class),
             Place.noun("user", UserCommands.class));

@@ -14,6 +14,7 @@ import io.headrace.server.cli.text.OutputRow;
 import io.headrace.server.cli.text.Units;
 import io.headrace.verticles.gateway.data.GroupReset;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -124,6 +125,36 @@ final class GroupCommands {
                 reset.carryOut().blockingAwait();
                 session.console().note("the reader group " + group + " begins anew at " + place);
             }
+        });
+    }
+
+    @Command(
+            name = "skip-damage",
+            description = {
+                "Moves a reader group past the skipped ranges at which it has stopped; see headrace damage skip.",
+                "Only the Pravega client needs this. Close the group's readers first."
+            })
+    static void skipDamage(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE/GROUP") GroupName group)
+            throws InterruptedException {
+        connection.run(Subject.group(group), session -> {
+            Map<String, Long> moved = session.client()
+                    .readerGroups(group.scope())
+                    .group(group.name())
+                    .skipDamage()
+                    .blockingGet();
+            if (moved.isEmpty()) {
+                throw CommandException.failed(
+                        "the reader group " + group + " has no unassigned segment at a skipped range;"
+                                + " let its readers read until they fail, then close them");
+            }
+            session.printer()
+                    .list(
+                            moved.entrySet().stream()
+                                    .map(entry -> new OutputRow()
+                                            .with("segment", entry.getKey())
+                                            .with("resumeOffset", entry.getValue()))
+                                    .toList(),
+                            "");
         });
     }
 

@@ -13,6 +13,8 @@ import io.headrace.server.cli.text.EventOutput;
 import io.headrace.server.cli.text.Output;
 import io.headrace.verticles.gateway.data.format.Places;
 import io.reactivex.rxjava3.core.Flowable;
+import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -66,7 +68,7 @@ final class ReadCommands {
             StreamCut end = reader.from(Places.parse(stream, to)).start().blockingGet();
             EventOutput output = printing.to(session);
             try {
-                reader.until(end).events().take(printing.limit).blockingForEach(output::print);
+                forEach(reader.until(end).events().take(printing.limit), output::print);
             } finally {
                 output.flush();
             }
@@ -94,10 +96,22 @@ final class ReadCommands {
                     .from(Places.parse(stream, from))
                     .events()
                     .take(printing.limit);
-            events.blockingForEach(event -> {
+            forEach(events, event -> {
                 output.print(event);
                 output.flush();
             });
+        });
+    }
+
+    /** Unlike {@code blockingForEach}, delivers the queued events before it throws an error. */
+    private static <T> void forEach(Flowable<T> events, Consumer<T> action) {
+        events.materialize().blockingForEach(signal -> {
+            if (signal.isOnError()) {
+                throw Objects.requireNonNull(signal.getError());
+            }
+            if (signal.isOnNext()) {
+                action.accept(signal.getValue());
+            }
         });
     }
 }

@@ -98,6 +98,13 @@ public final class Dashboard {
                             new Panel("Data that waits", "bytes", new Line(sum(Metric.STORAGE_WAITING_BYTES))),
                             new Panel("Age of the oldest data", "s", new Line(max(Metric.STORAGE_WAITING_SECONDS))),
                             new Panel("Chunks", "short", new Line(sum(Metric.STORAGE_CHUNKS))),
+                            new Panel("Damaged data", "bytes", new Line(sum(Metric.STORAGE_DAMAGED_BYTES))),
+                            new Panel("Scrubber reads", "Bps", new Line(rate(Metric.SCRUB_BYTES))),
+                            new Panel(
+                                    "Scrubber passes",
+                                    "cps",
+                                    new Line(rate(Metric.SCRUB_PASSES), "completed " + NODE),
+                                    new Line(rate(Metric.SCRUB_FAILURES), "failed " + NODE)),
                             new Panel(
                                     "Calls to it",
                                     "cps",

@@ -62,6 +62,11 @@ public enum Metric {
     STORAGE_WAITING_BYTES(Type.GAUGE, "Data that is in the log only, not in long-term storage", "partition"),
     STORAGE_WAITING_SECONDS(Type.GAUGE, "Age of the oldest of that data", "partition"),
     STORAGE_CHUNKS(Type.GAUGE, "Chunks in long-term storage", "partition"),
+    STORAGE_DAMAGED_BYTES(
+            Type.GAUGE, "Data that is known to be corrupt or missing, including skipped ranges", "partition"),
+    SCRUB_BYTES(Type.COUNTER, "Bytes of chunks and checkpoints that the scrubber has read"),
+    SCRUB_PASSES(Type.COUNTER, "Completed scrubber passes over a partition"),
+    SCRUB_FAILURES(Type.COUNTER, "Scrubber steps that failed because the storage or the partition was unavailable"),
     STORAGE_FAILING(Type.GAUGE, "1 if long-term storage fails or is not the one with the data, else 0", "partition"),
     STORAGE_HOLDS_WRITERS(Type.GAUGE, "1 while writers wait because too much waits for long-term storage, else 0"),
 

@@ -15,6 +15,10 @@ import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.Started;
 import io.headrace.server.debug.DoctorRoute;
+import io.headrace.server.integrity.CheckpointChecks;
+import io.headrace.server.integrity.ChunkChecks;
+import io.headrace.server.integrity.IntegrityRoutes;
+import io.headrace.server.integrity.Scrubber;
 import io.headrace.server.ports.Addresses;
 import io.headrace.server.ports.Exposure;
 import io.headrace.server.ports.OpenPorts;
@@ -171,7 +175,15 @@ public final class ClusterNode {
         metrics.store(wire.counters());
         metrics.storage(tier2);
         metrics.cluster(watch);
-        NodeInfo me = open(joined, self.node(), all, wire, health, metrics);
+        ChunkChecks chunkChecks = new ChunkChecks(all.segments, partitions.segmentsNames());
+        Scrubber scrubber =
+                started.add("scrubber", Scrubber.start(settings, host, chunkChecks, checkpoints), Scrubber::close);
+        metrics.metrics().add(scrubber::addTo);
+        IntegrityRoutes integrity = new IntegrityRoutes(
+                chunkChecks,
+                CheckpointChecks.start(vertx, checkpoints, self.node(), all.state::ownerOf),
+                partitions.streamsNames());
+        NodeInfo me = open(joined, self.node(), all, wire, health, metrics, integrity);
 
         membership.announce(registry, me);
         health.opened();
@@ -207,13 +219,14 @@ public final class ClusterNode {
             AllPartitions all,
             WireNode wire,
             Health health,
-            NodeMetrics metrics)
+            NodeMetrics metrics,
+            IntegrityRoutes integrity)
             throws InterruptedException {
         Vertx vertx = joined.vertx();
         int storePort = roles.contains(Role.STORE) ? faces.store(vertx, wire, Server.EVENT_LOOPS) : 0;
         int controllerPort = roles.contains(Role.CONTROLLER) ? controller(vertx, all, metrics) : 0;
-        int httpPort =
-                faces.http(vertx, health::report, metrics.metrics(), gateway(vertx, id, all, controllerPort, metrics));
+        int httpPort = faces.http(
+                vertx, health::report, metrics.metrics(), gateway(vertx, id, all, controllerPort, metrics, integrity));
         return new NodeInfo(
                 id,
                 roles.contains(Role.STORE) ? own.store(storePort) : nowhere(),
@@ -236,7 +249,13 @@ public final class ClusterNode {
     }
 
     /** @param controllerPort of this node, 0 if it has none: then the gateway gets a controller of its own */
-    private Faces.Routes gateway(Vertx vertx, String node, AllPartitions all, int controllerPort, NodeMetrics metrics)
+    private Faces.Routes gateway(
+            Vertx vertx,
+            String node,
+            AllPartitions all,
+            int controllerPort,
+            NodeMetrics metrics,
+            IntegrityRoutes integrity)
             throws InterruptedException {
         boolean isGateway = roles.contains(Role.GATEWAY);
         if (!isGateway && controllerPort == 0 && security.audit().isEmpty()) {
@@ -255,6 +274,7 @@ public final class ClusterNode {
         Faces.Routes own = faces.gateway(vertx, client, all.streams);
         return (router, login) -> {
             own.mount(router, login);
+            integrity.mount(router);
             NodeRelay.mount(router, vertx, node, all.state::httpOf, security);
             DoctorRoute.mount(router, vertx, settings, List::of);
             WeightRoute.mount(router, vertx, zooKeeper);

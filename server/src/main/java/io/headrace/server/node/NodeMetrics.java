@@ -108,6 +108,12 @@ final class NodeMetrics {
         to.add(Metric.STORAGE_WAITING_BYTES, status.logBytes(), partition);
         to.add(Metric.STORAGE_WAITING_SECONDS, status.waitingMillis() / MILLIS, partition);
         to.add(Metric.STORAGE_CHUNKS, status.chunks(), partition);
+        to.add(
+                Metric.STORAGE_DAMAGED_BYTES,
+                status.damage().stream()
+                        .mapToLong(range -> range.to() - range.from())
+                        .sum(),
+                partition);
         to.add(Metric.STORAGE_CACHE_HITS, status.hits(), partition);
         to.add(Metric.STORAGE_CACHE_MISSES, status.misses(), partition);
         boolean fails = status.state() == TierStatus.State.FAILING || status.state() == TierStatus.State.WRONG_STORAGE;

@@ -17,6 +17,10 @@ import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.Started;
 import io.headrace.server.debug.DoctorRoute;
+import io.headrace.server.integrity.CheckpointChecks;
+import io.headrace.server.integrity.ChunkChecks;
+import io.headrace.server.integrity.IntegrityRoutes;
+import io.headrace.server.integrity.Scrubber;
 import io.headrace.server.ports.Addresses;
 import io.headrace.server.ports.Exposure;
 import io.headrace.server.ports.OpenPorts;
@@ -140,12 +144,21 @@ public final class Standalone {
         metrics.store(node.counters());
         metrics.controller(control.counters(), control.mirrored());
         metrics.storage(tier2);
+        ChunkChecks chunkChecks = new ChunkChecks(segments, partitions.segmentsNames());
+        Scrubber scrubber =
+                started.add("scrubber", Scrubber.start(settings, host, chunkChecks, checkpoints), Scrubber::close);
+        metrics.metrics().add(scrubber::addTo);
+        IntegrityRoutes integrity = new IntegrityRoutes(
+                chunkChecks,
+                CheckpointChecks.start(vertx, checkpoints, "local", partition -> "local"),
+                partitions.streamsNames());
         HeadraceClient client =
                 faces.client(exposure.self(controllerPort, security.tls().isOn()));
         faces.measureGroups(streams, client, metrics.metrics());
         Faces.Routes gateway = faces.gateway(vertx, client, streams);
         int httpPort = faces.http(vertx, health::report, metrics.metrics(), (router, login) -> {
             gateway.mount(router, login);
+            integrity.mount(router);
             DoctorRoute.mount(router, vertx, settings, health::reportedProblems);
         });
         opener.awaitServing(RECOVERY_LIMIT);

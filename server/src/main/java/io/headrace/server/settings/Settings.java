@@ -261,6 +261,22 @@ public final class Settings {
                     + " times as long, for open transactions twelve times. If the storage is on the disk of a single"
                     + " server's journal, data stays there instead until the journal is full, unless this is set.");
 
+    public static final Setting<Integer> SCRUB_RATE_MIB = Setting.number(
+            "scrub-rate-mib",
+            "N",
+            0,
+            1 << 16,
+            4,
+            "Maximum rate at which each node verifies chunks and checkpoints in the background, in MiB per second."
+                    + " 0 disables the scrubber; reads still verify checksums.");
+
+    public static final Setting<Duration> SCRUB_PERIOD = Setting.time(
+            "scrub-period",
+            Duration.ofSeconds(1),
+            Duration.ofDays(365),
+            Duration.ofHours(24),
+            "Minimum time between the starts of two scrubber passes over a partition.");
+
     public static final Setting<Duration> RETENTION_PERIOD = Setting.time(
             "retention-period",
             Duration.ofSeconds(1),
@@ -428,6 +444,8 @@ public final class Settings {
             TIER2,
             TIER2_LAG_MIB,
             TIER2_DELAY,
+            SCRUB_RATE_MIB,
+            SCRUB_PERIOD,
             RETENTION_PERIOD,
             WATERMARK_PERIOD,
             TRANSACTION_LIFE,

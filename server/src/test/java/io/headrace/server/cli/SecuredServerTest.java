@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.security.AccountFile;
 import io.headrace.security.Certificates;
 import io.headrace.security.Level;
+import io.headrace.server.DirectoryTrees;
 import io.headrace.server.Server;
 import io.headrace.server.cli.session.Identity;
 import io.headrace.server.launch.Main;
@@ -28,6 +29,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.HttpsURLConnection;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -58,12 +60,20 @@ final class SecuredServerTest {
         file = folder.resolve("audit.log");
         server = Standalone.start(Settings.resolve(
                 Map.of(
-                        "data", folder.resolve("data").toString(),
-                        "controller-port", "0",
-                        "store-port", "0",
-                        "http-port", "0",
-                        "security", "on",
-                        "audit-log", file.toString()),
+                        "data",
+                        folder.resolve("data").toString(),
+                        "controller-port",
+                        "0",
+                        "store-port",
+                        "0",
+                        "http-port",
+                        "0",
+                        "security",
+                        "on",
+                        "tier2-delay",
+                        "100ms",
+                        "audit-log",
+                        file.toString()),
                 Map.of(),
                 null));
         ready = server.addresses().more();
@@ -350,5 +360,35 @@ final class SecuredServerTest {
         eventually(() -> createOverHttp("shop") == 429);
         Files.delete(quotas);
         eventually(() -> createOverHttp("shop") == 409);
+    }
+
+    @Test
+    void auditsSkipOfDamagedData() throws Exception {
+        asAdministrator("scope", "create", "s");
+        asAdministrator("stream", "create", "s/lost");
+        asAdministrator(
+                "write",
+                "s/lost",
+                Files.writeString(folder.resolve("events"), "doomed").toString());
+        Path password = Path.of(ready.getString("passwordFile"));
+        List<Path> damaged = new ArrayList<>();
+        while (damaged.isEmpty() || as("admin", password, "verify").exitCode() == 0) {
+            TimeUnit.MILLISECONDS.sleep(50);
+            for (Path chunk : DirectoryTrees.files(folder.resolve("data/tier2"))) {
+                if (Files.readString(chunk, StandardCharsets.ISO_8859_1).contains("doomed")) {
+                    Files.delete(chunk);
+                    damaged.add(chunk);
+                }
+            }
+        }
+
+        assertThat(run(Map.of(), "damage", "skip", "--all").exitCode()).isEqualTo(1);
+        assertThat(asAdministrator("damage", "skip", "--all").out()).contains("s/lost", "is missing");
+
+        while (!Files.readString(file).matches("(?s).*skipDamage.*\n")) {
+            TimeUnit.MILLISECONDS.sleep(50);
+        }
+        assertThat(Files.readAllLines(file))
+                .anySatisfy(line -> assertThat(line).contains("skipDamage", "admin", "stream:lost"));
     }
 }

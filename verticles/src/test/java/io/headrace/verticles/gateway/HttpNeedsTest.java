@@ -38,7 +38,8 @@ final class HttpNeedsTest {
             needs(HttpMethod.GET, path, update(Resource.ACCOUNTS));
             needs(HttpMethod.PUT, path, update(Resource.ACCOUNTS));
         }
-        for (String path : List.of("/v1/nodes/node-1", "/v1/doctor")) {
+        for (String path :
+                List.of("/v1/nodes/node-1", "/v1/integrity/skip", "/v1/integrity/segments-0/damage", "/v1/doctor")) {
             needs(HttpMethod.GET, path, update(Resource.ROOT));
             needs(HttpMethod.PUT, path, update(Resource.ROOT));
         }

@@ -261,4 +261,9 @@ public final class GroupControl {
             return done;
         });
     }
+
+    /** Moves unassigned segments past skipped damage, and returns their new offsets. */
+    public Future<SortedMap<String, Long>> skipDamage() {
+        return DamageSkipper.skip(resources, shared);
+    }
 }

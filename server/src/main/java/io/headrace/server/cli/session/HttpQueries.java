@@ -6,10 +6,12 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.HttpsURLConnection;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +20,7 @@ public final class HttpQueries {
     private static final int MAX_ANSWER_BYTES = 16 << 20;
     private static final int UNAVAILABLE = 503;
     private static final int OK = 200;
+    private static final long RETRY_MILLIS = 250;
 
     private final URI server;
     private final Identity identity;
@@ -35,6 +38,31 @@ public final class HttpQueries {
      * @throws CommandException if there is no answer, or not the expected one
      */
     public JsonObject get(String path) {
+        return exchange(path, null).body();
+    }
+
+    /**
+     * Sends an idempotent request, and repeats it until the timeout while the response is 503.
+     *
+     * @param body to send with {@code POST}; null for {@code GET}
+     * @throws CommandException unless the response is 200
+     */
+    public JsonObject call(String path, @Nullable JsonObject body) throws InterruptedException {
+        long start = System.nanoTime();
+        Response response = exchange(path, body);
+        while (response.status() != OK) {
+            if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start) >= millis) {
+                throw CommandException.failed(response.body().getString("detail", "the server is unavailable"));
+            }
+            TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+            response = exchange(path, body);
+        }
+        return response.body();
+    }
+
+    private record Response(int status, JsonObject body) {}
+
+    private Response exchange(String path, @Nullable JsonObject body) {
         try {
             HttpURLConnection connection =
                     (HttpURLConnection) server.resolve(path).toURL().openConnection();
@@ -47,12 +75,19 @@ public final class HttpQueries {
             }
             connection.setConnectTimeout(millis);
             connection.setReadTimeout(millis);
+            if (body != null) {
+                connection.setDoOutput(true);
+                connection.setRequestProperty("Content-Type", "application/json");
+                try (OutputStream out = connection.getOutputStream()) {
+                    out.write(body.encode().getBytes(StandardCharsets.UTF_8));
+                }
+            }
             int status = connection.getResponseCode();
             JsonObject answer = read(status < 400 ? connection.getInputStream() : connection.getErrorStream());
             if (status != OK && status != UNAVAILABLE) {
                 throw CommandException.failed(answer.getString("detail", server + path + " answers " + status));
             }
-            return answer;
+            return new Response(status, answer);
         } catch (IOException | DecodeException e) {
             String problem = e instanceof DecodeException ? "no JSON" : String.valueOf(e.getMessage());
             throw CommandException.failed("no valid answer from the HTTP port at " + server.getAuthority() + " ("

@@ -3,7 +3,7 @@ package io.headrace.server.cli.text;
 
 import java.util.Locale;
 
-/** A line on the terminal that shows the progress of a benchmark and is redrawn in place. */
+/** A line on the terminal that shows the progress of a command and is redrawn in place. */
 public final class Progress {
     private static final int WIDTH = 20;
     private static final String CLEAR = "\r\033[K";
@@ -38,14 +38,24 @@ public final class Progress {
         if (seconds <= 0) {
             return String.format(Locale.ROOT, "%3.0f s  ", elapsed);
         }
-        int full = (int) Math.min(WIDTH, Math.round(WIDTH * elapsed / seconds));
         return String.format(
-                Locale.ROOT,
-                "%3.0f/%.0f s  %s%s  ",
-                Math.min(elapsed, seconds),
-                seconds,
-                "█".repeat(full),
-                "░".repeat(WIDTH - full));
+                Locale.ROOT, "%3.0f/%.0f s  %s  ", Math.min(elapsed, seconds), seconds, cells(elapsed / seconds));
+    }
+
+    /** Shows how many bytes of an estimated total are done. */
+    public void showBytes(long done, long total, String activity) {
+        if (shown) {
+            long all = Math.max(done, total);
+            console.err()
+                    .print(CLEAR + cells(all == 0 ? 0 : (double) done / all) + "  " + Units.bytes(done) + " of "
+                            + Units.bytes(all) + "  " + activity);
+            console.err().flush();
+        }
+    }
+
+    private static String cells(double fraction) {
+        int full = (int) Math.min(WIDTH, Math.round(WIDTH * fraction));
+        return "█".repeat(full) + "░".repeat(WIDTH - full);
     }
 
     public void end() {

@@ -1,0 +1,89 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.group;
+
+import io.headrace.client.ConflictException;
+import io.headrace.client.DamagedDataException;
+import io.headrace.client.NotFoundException;
+import io.headrace.client.ReaderOptions;
+import io.headrace.client.TruncatedException;
+import io.headrace.client.internal.Resources;
+import io.headrace.client.internal.Segments;
+import io.headrace.client.internal.read.SegmentPage;
+import io.headrace.client.internal.revision.SharedState;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Moves the unassigned segments of a group past damaged ranges that an operator has skipped. On the loop. */
+final class DamageSkipper {
+    /** Exists only within one atomic update of the group's state. */
+    private static final String READER = "skipping-damage";
+
+    private DamageSkipper() {}
+
+    static Future<SortedMap<String, Long>> skip(Resources resources, SharedState<GroupState, GroupRecord> shared) {
+        return shared.fetch().compose(before -> {
+            SortedMap<String, Long> moves = new TreeMap<>();
+            Future<Long> probed = Future.succeededFuture();
+            for (Map.Entry<String, Long> at : before.unassigned().entrySet()) {
+                long offset = at.getValue();
+                probed = probed.compose(previous -> resumeOffset(resources, at.getKey(), offset))
+                        .map(resume -> {
+                            if (resume > offset) {
+                                moves.put(at.getKey(), resume);
+                            }
+                            return resume;
+                        });
+            }
+            return probed.compose(all -> shared.update(now -> records(before, now, moves)))
+                    .map(moves);
+        });
+    }
+
+    /** The offset itself, unless its event overlaps a skipped range. */
+    private static Future<Long> resumeOffset(Resources resources, String segment, long offset) {
+        if (offset < 0) {
+            return Future.succeededFuture(offset);
+        }
+        return Segments.info(resources, segment)
+                .compose(info -> SegmentPage.read(
+                        resources,
+                        segment,
+                        offset,
+                        info.writeOffset(),
+                        ReaderOptions.defaults().maxEventBytes(),
+                        1))
+                .map(offset)
+                .recover(cause -> {
+                    if (cause instanceof DamagedDataException damage && damage.resumeOffset() > offset) {
+                        return resumeOffset(resources, segment, damage.resumeOffset());
+                    }
+                    boolean isForReaders = cause instanceof DamagedDataException
+                            || cause instanceof TruncatedException
+                            || cause instanceof NotFoundException;
+                    return isForReaders ? Future.succeededFuture(offset) : Future.failedFuture(cause);
+                });
+    }
+
+    private static List<GroupRecord> records(GroupState before, GroupState now, Map<String, Long> moves) {
+        if (moves.isEmpty()) {
+            return List.of();
+        }
+        List<GroupRecord> records = new ArrayList<>();
+        records.add(new GroupRecord.AddReader(READER));
+        moves.forEach((segment, offset) -> {
+            if (!Objects.equals(
+                    before.unassigned().get(segment), now.unassigned().get(segment))) {
+                throw new ConflictException("a reader has acquired " + segment + "; close the readers and try again");
+            }
+            records.add(new GroupRecord.AcquireSegment(READER, segment));
+            records.add(new GroupRecord.ReleaseSegment(READER, segment, offset));
+        });
+        records.add(new GroupRecord.RemoveReader(READER, Map.of()));
+        return records;
+    }
+}

@@ -1,0 +1,77 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
+
+import io.pravega.client.stream.EventStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** The published client at a chunk that is corrupt in the middle of an event. */
+@DisplayName("Damaged data")
+class DamagedDataTest {
+    @Test
+    void readerFailsAtDamageAndResumesAfterSkip() throws Exception {
+        assumeThat(Server.isHeadrace())
+                .as("a server whose chunks can be damaged")
+                .isTrue();
+        try (HeadraceProcess server = Server.startHeadrace("damaged-data", "--tier2-delay", "100ms");
+                Client client = new Client(server)) {
+            client.stream("s", 1);
+            // More than a MiB, after which the server notes an event boundary.
+            client.write("s", "before", Client.sized("", 1_200_000));
+            client.write("s", "after");
+            Path chunk = awaitChunk(server);
+            // Once this is acknowledged, the earlier record of the flush is durable too.
+            client.write("s", "last");
+            server.kill();
+            byte[] content = Files.readAllBytes(chunk);
+            content[300_000] ^= 1;
+            Files.delete(chunk);
+            Files.write(chunk, content);
+            server.restart();
+            client.group("g", "s");
+
+            EventStreamReader<String> reader = client.reader("first", "g");
+            assertThat(Client.next(reader)).isEqualTo("before");
+            String segment = client.scope() + "/s/0.#epoch.0";
+            assertThatThrownBy(() -> Client.next(reader))
+                    .hasStackTraceContaining("segment " + segment + ", offsets 262144 to 524288");
+
+            headrace(server, "damage", "skip", segment);
+            assertThatThrownBy(() -> Client.next(reader)).hasStackTraceContaining("reader-group skip-damage");
+            reader.close();
+            headrace(server, "reader-group", "skip-damage", client.scope() + "/g");
+
+            assertThat(Client.next(client.reader("second", "g"))).isEqualTo("after");
+        }
+    }
+
+    private static void headrace(HeadraceProcess server, String... words) throws Exception {
+        Process command = server.command(words).redirectErrorStream(true).start();
+        String output = new String(command.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(command.waitFor()).as(output).isZero();
+    }
+
+    private static Path awaitChunk(HeadraceProcess server) throws Exception {
+        while (true) {
+            try (Stream<Path> files = Files.walk(server.data().resolve("tier2"))) {
+                Optional<Path> chunk =
+                        files.filter(file -> file.toFile().length() > 1_200_000).findAny();
+                String health = server.health();
+                if (chunk.isPresent() && health.contains("\"logBytes\" : 0,") && !health.contains("\"chunks\" : 0,")) {
+                    return chunk.get();
+                }
+            }
+            TimeUnit.MILLISECONDS.sleep(50);
+        }
+    }
+}

@@ -1,0 +1,119 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.cli;
+
+import io.headrace.server.cli.session.HttpQueries;
+import io.headrace.server.cli.session.ServerOptions;
+import io.headrace.server.cli.text.CommandException;
+import io.headrace.server.cli.text.OutputRow;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code headrace damage ...}. */
+@Command(
+        name = "damage",
+        description = "Lists corrupt or missing data, and lets readers skip it.",
+        mixinStandardHelpOptions = true,
+        addMethodSubcommands = false)
+final class DamageCommands {
+    static final String ROUTES = "/v1/integrity";
+
+    private DamageCommands() {}
+
+    @Command(
+            name = "list",
+            description = "Lists the damaged ranges that readers, the scrubber or headrace verify have found.")
+    static void list(@Mixin ServerOptions connection) throws InterruptedException {
+        List<String> failures = new ArrayList<>();
+        connection
+                .printer()
+                .list(rows(known(connection.http(), failures)), "no damage is known; headrace verify checks all data");
+        failIfIncomplete(failures);
+    }
+
+    @Command(
+            name = "skip",
+            description = {
+                "Lets readers skip known damaged ranges. They miss all events up to each resume offset. Nothing is deleted.",
+                "Run headrace verify first, to find all damage. Groups of Pravega readers also need headrace reader-group skip-damage."
+            })
+    static void skip(
+            @Mixin ServerOptions connection,
+            @Parameters(arity = "0..1", paramLabel = "NAME", description = "SCOPE/STREAM, or a segment as listed.")
+                    @Nullable
+                    String name,
+            @Option(names = "--from", paramLabel = "OFFSET", description = "Only the range that starts at this offset.")
+                    @Nullable
+                    Long from,
+            @Option(names = "--all", description = "The ranges of all streams.") boolean all,
+            @Option(names = "--dry-run", description = "Only lists the ranges.") boolean dryRun)
+            throws InterruptedException {
+        if (all == (name != null) || (name != null && !name.contains("/"))) {
+            throw CommandException.badUsage("give either SCOPE/STREAM, a segment, or --all");
+        }
+        HttpQueries http = connection.http();
+        List<String> failures = new ArrayList<>();
+        List<JsonObject> ranges = known(http, failures).stream()
+                .filter(range -> all || (range.getString("segment") + "/").startsWith(name + "/"))
+                .filter(range -> from == null || from.equals(range.getLong("from")))
+                .toList();
+        if (ranges.isEmpty() && failures.isEmpty() && !all) {
+            throw CommandException.failed("no known damaged range matches " + name + "; see headrace damage list");
+        }
+        for (JsonObject range : ranges) {
+            if (!dryRun && !range.getBoolean("skipped")) {
+                http.call(
+                        ROUTES + "/skip",
+                        new JsonObject()
+                                .put("segment", range.getString("segment"))
+                                .put("from", range.getLong("from"))
+                                .put("to", range.getLong("to")));
+                range.put("skipped", true);
+            }
+        }
+        connection.printer().list(rows(ranges), "no damage is known; headrace verify checks all data");
+        failIfIncomplete(failures);
+    }
+
+    /** The ranges of all partitions that respond. Adds a message for each of the others. */
+    private static List<JsonObject> known(HttpQueries http, List<String> failures) throws InterruptedException {
+        List<JsonObject> ranges = new ArrayList<>();
+        for (Object partition : http.call(ROUTES, null).getJsonArray("segments")) {
+            try {
+                ranges.addAll(ranges(http, partition.toString()));
+            } catch (CommandException e) {
+                failures.add(partition + ": " + e.getMessage());
+            }
+        }
+        return ranges;
+    }
+
+    static List<JsonObject> ranges(HttpQueries http, String partition) throws InterruptedException {
+        return http.call(ROUTES + "/" + partition + "/damage", null).getJsonArray("ranges").stream()
+                .map(JsonObject.class::cast)
+                .toList();
+    }
+
+    static List<OutputRow> rows(List<JsonObject> ranges) {
+        return ranges.stream()
+                .map(range -> new OutputRow()
+                        .with("segment", range.getString("segment"))
+                        .with("from", range.getLong("from"))
+                        .with("to", range.getLong("to"))
+                        .with("resumeOffset", range.getLong("resumeOffset"))
+                        .with("skipped", range.getBoolean("skipped"), range.getBoolean("skipped") ? "yes" : "no")
+                        .with("cause", range.getString("cause")))
+                .toList();
+    }
+
+    static void failIfIncomplete(List<String> failures) {
+        if (!failures.isEmpty()) {
+            throw CommandException.failed("not all partitions could be checked: " + String.join("; ", failures));
+        }
+    }
+}

@@ -1,0 +1,143 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.integrity;
+
+import io.headrace.codecs.name.SegmentName;
+import io.headrace.engine.segments.SegmentCommand;
+import io.headrace.engine.segments.SegmentReply;
+import io.headrace.security.Resource;
+import io.headrace.verticles.gateway.Body;
+import io.headrace.verticles.gateway.HttpAnswers;
+import io.headrace.verticles.gateway.Login;
+import io.headrace.verticles.gateway.ProblemException;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The routes under {@code /v1/integrity}, which require the permission to update the root resource. The client keeps the position of
+ * a verification, so it survives a failover and ends when the client does.
+ */
+public final class IntegrityRoutes {
+    /** A request starts no further step after this time. */
+    private static final long REQUEST_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private final ChunkChecks chunks;
+    private final CheckpointChecks checkpoints;
+    private final List<String> streamsPartitions;
+
+    public IntegrityRoutes(ChunkChecks chunks, CheckpointChecks checkpoints, List<String> streamsPartitions) {
+        this.chunks = chunks;
+        this.checkpoints = checkpoints;
+        this.streamsPartitions = List.copyOf(streamsPartitions);
+    }
+
+    /** Adds the routes. Must follow those of the gateway, which read request bodies. */
+    public void mount(Router router) {
+        router.get("/v1/integrity")
+                .handler(request -> respond(
+                        request,
+                        Future.succeededFuture(new JsonObject()
+                                .put("segments", new JsonArray(chunks.partitions()))
+                                .put("streams", new JsonArray(streamsPartitions)))));
+        router.get("/v1/integrity/:partition/damage")
+                .handler(request -> respond(
+                        request, chunks.damage(request.pathParam("partition")).map(IntegrityRoutes::toJson)));
+        router.post("/v1/integrity/:partition/chunks").handler(this::verifyChunks);
+        router.post("/v1/integrity/:partition/checkpoints").handler(this::verifyCheckpoints);
+        router.post("/v1/integrity/skip").handler(this::skip);
+    }
+
+    private void verifyChunks(RoutingContext request) {
+        Body body = Body.parse(request.body().asString()).only(Set.of("segmentId", "offset"));
+        verifyFrom(
+                request,
+                new SegmentReply.Verified(
+                        body.number("segmentId", 0, Long.MAX_VALUE - 1),
+                        body.number("offset", 0, Long.MAX_VALUE),
+                        0,
+                        0,
+                        0),
+                System.nanoTime());
+    }
+
+    private void verifyFrom(RoutingContext request, SegmentReply.Verified before, long startNanos) {
+        onLoop(request, chunks.verify(request.pathParam("partition"), before.segmentId(), before.offset()), step -> {
+            SegmentReply.Verified sum = new SegmentReply.Verified(
+                    step.segmentId(),
+                    step.offset(),
+                    before.intactBytes() + step.intactBytes(),
+                    before.uncheckedBytes() + step.uncheckedBytes(),
+                    before.damagedBytes() + step.damagedBytes());
+            if (sum.segmentId() != 0 && System.nanoTime() - startNanos < REQUEST_NANOS) {
+                verifyFrom(request, sum, startNanos);
+                return;
+            }
+            HttpAnswers.json(
+                    request.request(),
+                    200,
+                    new JsonObject()
+                            .put("segmentId", sum.segmentId())
+                            .put("offset", sum.offset())
+                            .put("intactBytes", sum.intactBytes())
+                            .put("uncheckedBytes", sum.uncheckedBytes())
+                            .put("damagedBytes", sum.damagedBytes()));
+        });
+    }
+
+    private void verifyCheckpoints(RoutingContext request) {
+        String partition = request.pathParam("partition");
+        if (!chunks.partitions().contains(partition) && !streamsPartitions.contains(partition)) {
+            throw new ProblemException(404, "there is no partition " + partition);
+        }
+        respond(
+                request,
+                checkpoints.poll(
+                        partition,
+                        Body.parse(request.body().asString())
+                                .only(Set.of("run"))
+                                .text("run")));
+    }
+
+    private void skip(RoutingContext request) {
+        Body body = Body.parse(request.body().asString()).only(Set.of("segment", "from", "to"));
+        SegmentCommand.SkipDamage command = new SegmentCommand.SkipDamage(
+                body.text("segment"), body.number("from", 0, Long.MAX_VALUE), body.number("to", 0, Long.MAX_VALUE));
+        Resource stream = SegmentName.parse(command.segment())
+                .map(name -> Resource.servedBy(name.scope(), name.stream()))
+                .orElse(Resource.ROOT);
+        respond(
+                request,
+                Login.changes(request, "skipDamage", stream, chunks.skip(command))
+                        .map(new JsonObject()));
+    }
+
+    private static JsonObject toJson(SegmentReply.DamageList list) {
+        JsonArray ranges = new JsonArray();
+        list.ranges()
+                .forEach(range -> ranges.add(new JsonObject()
+                        .put("segment", range.segment())
+                        .put("from", range.from())
+                        .put("to", range.to())
+                        .put("resumeOffset", range.resumeOffset())
+                        .put("skipped", range.skipped())
+                        .put("cause", range.cause())));
+        return new JsonObject().put("chunkBytes", list.chunkBytes()).put("ranges", ranges);
+    }
+
+    private static void respond(RoutingContext request, Future<JsonObject> body) {
+        onLoop(request, body, json -> HttpAnswers.json(request.request(), 200, json));
+    }
+
+    /** Partitions reply on their own event loops. */
+    private static <T> void onLoop(RoutingContext request, Future<T> reply, Handler<T> handler) {
+        Context context = request.vertx().getOrCreateContext();
+        reply.onComplete(done -> context.runOnContext(nothing -> reply.onComplete(handler, request::fail)));
+    }
+}

@@ -1,0 +1,204 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.integrity;
+
+import io.headrace.engine.segments.DamagedRange;
+import io.headrace.engine.segments.SegmentReply;
+import io.headrace.persistence.rocksdb.RocksCheckpointStore;
+import io.headrace.server.integrity.ScrubPositions.Cursor;
+import io.headrace.server.metrics.Metric;
+import io.headrace.server.metrics.Samples;
+import io.headrace.server.settings.Settings;
+import io.headrace.verticles.host.HostedPartition;
+import io.headrace.verticles.host.PartitionHost;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Verifies the chunks and checkpoints of this node's partitions in the background, one read at a time and at a limited rate. It also
+ * rechecks damaged ranges, so that the problem clears after a chunk has been restored.
+ */
+public final class Scrubber implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
+
+    /** The delay after a start or a failure, and the interval of rechecks. */
+    private static final long PAUSE_MILLIS = 60_000;
+
+    /** Every step counts at least this much, which limits the rate of small reads. */
+    private static final long MIN_STEP_BYTES = 64 << 10;
+
+    private static final int RECHECKED_RANGES = 8;
+    private static final long CLOSE_MILLIS = 1_000;
+
+    private final PartitionHost host;
+    private final ChunkChecks chunks;
+    private final RocksCheckpointStore checkpoints;
+    private final ScrubPositions positions;
+    private final long bytesPerSecond;
+    private final long periodMillis;
+    private final long pauseMillis;
+    private final Thread thread = new Thread(this::run, "scrubber");
+
+    private final LongAdder bytes = new LongAdder();
+    private final LongAdder passes = new LongAdder();
+    private final LongAdder failures = new LongAdder();
+
+    /** Partitions that are left alone until the next recheck. */
+    private final Set<String> failed = new HashSet<>();
+
+    private volatile boolean closed;
+
+    private Scrubber(Settings settings, PartitionHost host, ChunkChecks chunks, RocksCheckpointStore checkpoints) {
+        this.host = host;
+        this.chunks = chunks;
+        this.checkpoints = checkpoints;
+        this.positions = new ScrubPositions(settings.get(Settings.DATA).resolve("scrub-positions"));
+        this.bytesPerSecond = (long) settings.get(Settings.SCRUB_RATE_MIB) << 20;
+        this.periodMillis = settings.get(Settings.SCRUB_PERIOD).toMillis();
+        this.pauseMillis = Math.min(PAUSE_MILLIS, periodMillis);
+    }
+
+    /** Starts the scrubber's thread, unless its rate is set to 0. */
+    public static Scrubber start(
+            Settings settings, PartitionHost host, ChunkChecks chunks, RocksCheckpointStore checkpoints) {
+        Scrubber scrubber = new Scrubber(settings, host, chunks, checkpoints);
+        if (scrubber.bytesPerSecond > 0) {
+            scrubber.thread.setDaemon(true);
+            scrubber.thread.start();
+        }
+        return scrubber;
+    }
+
+    /** Adds the scrubber's metrics. Thread-safe. */
+    public void addTo(Samples samples) {
+        samples.add(Metric.SCRUB_BYTES, bytes.sum());
+        samples.add(Metric.SCRUB_PASSES, passes.sum());
+        samples.add(Metric.SCRUB_FAILURES, failures.sum());
+    }
+
+    private void run() {
+        boolean busy = false;
+        try {
+            while (!closed) {
+                if (!busy) {
+                    TimeUnit.MILLISECONDS.sleep(pauseMillis);
+                }
+                failed.clear();
+                forEachPartition(this::recheck);
+                long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
+                do {
+                    busy = forEachPartition(this::step);
+                } while (busy && System.nanoTime() - end < 0);
+                positions.save();
+            }
+        } catch (InterruptedException e) {
+            LOG.debug("The scrubber has stopped", e);
+        }
+    }
+
+    /** Work on one partition; returns whether there is more. */
+    private interface Work {
+        boolean on(String partition) throws InterruptedException, ExecutionException;
+    }
+
+    private boolean forEachPartition(Work work) throws InterruptedException {
+        boolean more = false;
+        for (HostedPartition<?, ?> partition : host.partitions()) {
+            if (closed || partition.state() != HostedPartition.State.SERVING || failed.contains(partition.name())) {
+                continue;
+            }
+            try {
+                more |= work.on(partition.name());
+            } catch (ExecutionException | RuntimeException e) {
+                failed.add(partition.name());
+                failures.increment();
+                if (!closed) {
+                    LOG.info("The scrubber will retry {}: {}", partition.name(), e.getMessage());
+                }
+            }
+        }
+        return more;
+    }
+
+    private boolean step(String partition) throws InterruptedException, ExecutionException {
+        Cursor at = positions.get(partition);
+        long started = at.startedMillis();
+        if (at.segmentId() == 0) {
+            long now = System.currentTimeMillis();
+            if (now >= started && now - started < periodMillis) {
+                return false;
+            }
+            started = now;
+            checkpoints.verify(partition, this::throttle);
+        }
+        Cursor next = new Cursor(0, 0, started);
+        if (chunks.partitions().contains(partition)) {
+            SegmentReply.Verified step = verify(partition, at.segmentId(), at.offset());
+            next = new Cursor(step.segmentId(), step.offset(), started);
+        }
+        positions.put(partition, next);
+        if (next.segmentId() == 0) {
+            passes.increment();
+        }
+        return next.segmentId() != 0;
+    }
+
+    /** Reads a random sample of the damaged ranges again, each as far as it is intact. */
+    private boolean recheck(String partition) throws InterruptedException, ExecutionException {
+        if (!chunks.partitions().contains(partition)) {
+            return false;
+        }
+        List<DamagedRange> ranges =
+                new ArrayList<>(await(chunks.damage(partition)).ranges());
+        ranges.removeIf(DamagedRange::skipped);
+        Collections.shuffle(ranges);
+        for (DamagedRange range : ranges.subList(0, Math.min(RECHECKED_RANGES, ranges.size()))) {
+            SegmentReply.Verified step = verify(partition, range.segmentId(), range.from());
+            while (step.damagedBytes() == 0 && step.segmentId() == range.segmentId() && step.offset() < range.to()) {
+                step = verify(partition, step.segmentId(), step.offset());
+            }
+        }
+        return false;
+    }
+
+    private SegmentReply.Verified verify(String partition, long segmentId, long offset)
+            throws InterruptedException, ExecutionException {
+        SegmentReply.Verified step = await(chunks.verify(partition, segmentId, offset));
+        throttle(step.intactBytes() + step.uncheckedBytes());
+        return step;
+    }
+
+    private static <T> T await(Future<T> reply) throws InterruptedException, ExecutionException {
+        return reply.toCompletionStage().toCompletableFuture().get();
+    }
+
+    private void throttle(long read) {
+        bytes.add(read);
+        try {
+            TimeUnit.MICROSECONDS.sleep(Math.max(read, MIN_STEP_BYTES) * 1_000_000 / bytesPerSecond);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CancellationException("the server is stopping");
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        thread.interrupt();
+        try {
+            thread.join(CLOSE_MILLIS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
