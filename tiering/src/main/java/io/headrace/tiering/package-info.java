@@ -19,6 +19,9 @@
  *             completes the object
  * </pre>
  *
+ * <p>Chunks of segment data have checksums ({@code tiering.record}). On every storage they are merged by verifying and copying
+ * them in this process. The last column applies to chunks without checksums, whose merge version 0.1.0 may have begun.
+ *
  * <ul>
  *   <li><b>An acknowledged write has been synced</b>, name and bytes. A failed sync is never repeated: the writer ends,
  *       and the data goes into another chunk.

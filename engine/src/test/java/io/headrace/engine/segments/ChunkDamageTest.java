@@ -177,4 +177,20 @@ class ChunkDamageTest {
         assertThat(read.data).hasSize(10);
         assertThat(listed()).isEmpty();
     }
+
+    @Test
+    void joinsLaterChunksButNotCorruptOne() throws IOException {
+        flipBitOfSecondFlush();
+        // Each owner starts a new chunk. The first three, with the corrupt one, form the first join.
+        for (int i = 0; i < 5; i++) {
+            partition.open(FIRST);
+            flush(FIRST, 260_000);
+            partition.crash();
+        }
+        partition.untilFlushed();
+        partition.until("the last three chunks are joined", () -> partition.status.chunks() == 5);
+
+        assertThat(readUntilDamage().cause()).contains(file.getFileName().toString());
+        partition.check(FIRST, 2 * APPEND);
+    }
 }

@@ -233,4 +233,14 @@ class TimeIndexTest {
         assertThat(at("s/t/0", 1_001)).isEqualTo(offset(3));
         assertThat(timeOf("s/t/0", 3)).isEqualTo(1_060_000);
     }
+
+    @Test
+    void notesEventBoundaryAfterEachMebibyteWithinOneSecond() {
+        TimeIndex boundaries = new TimeIndex();
+        for (long offset = 0; offset < 3_000_000; offset += 100_000) {
+            boundaries.add(offset, 5_000);
+        }
+        assertThat(boundaries.eventFrom(1, 3_000_000)).isEqualTo(1_100_000);
+        assertThat(boundaries.offsetAt(5_000, 3_000_000)).isZero();
+    }
 }

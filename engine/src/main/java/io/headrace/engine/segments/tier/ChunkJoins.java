@@ -316,7 +316,8 @@ final class ChunkJoins {
                                 excluded.clear();
                             }
                             join.sources().forEach(source -> excluded.add(source.chunk()));
-                        } else if (failure.kind() == Kind.ALREADY_EXISTS) {
+                        }
+                        if (failure.isDamage() || failure.kind() == Kind.ALREADY_EXISTS) {
                             consider(join.segment());
                         } else {
                             reportAbandoned(failure);

@@ -84,6 +84,18 @@ final class HdfsChunkStorageTest extends ChunkStorageContract {
     }
 
     @Test
+    void detectsChunkReplacedByAnotherIntactChunk() throws IOException {
+        Chunks chunks = chunks();
+        chunks.put(name("a.rec"), Bytes.of(1, 1_000));
+        chunks.put(name("b.rec"), Bytes.of(2, 1_000));
+        chunks.delete(name("a.rec"));
+        hdfs.client().rename(file(name("b.rec")), file(name("a.rec")));
+
+        assertFails(Kind.CORRUPT, () -> chunks.read(name("a.rec"), 0, 1_000));
+        assertFails(Kind.CORRUPT, () -> chunks.merge(name("c.rec"), List.of(new ChunkSlice(name("a.rec"), 1_000))));
+    }
+
+    @Test
     void blocksAreSyncedWhenTheyAreComplete() throws IOException {
         Chunks chunks = chunks();
         Chunks.Writer writer = chunks.create(name("a"));

@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.headrace.tiering.Bytes;
 import io.headrace.tiering.ChunkInfo;
+import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorageContract;
 import io.headrace.tiering.ChunkStorages;
@@ -136,6 +137,18 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
         String endpoint =
                 URLDecoder.decode(address.getRawQuery().substring("endpoint=".length()), StandardCharsets.UTF_8);
         return new S3Location(TestS3Server.BUCKET, prefix, URI.create(endpoint), "us-east-1", true);
+    }
+
+    @Test
+    void detectsChunkReplacedByAnotherIntactChunk() throws IOException {
+        Chunks chunks = chunks();
+        chunks.put(name("a.rec"), Bytes.of(1, 1_000));
+        chunks.put(name("b.rec"), Bytes.of(2, 1_000));
+        chunks.delete(name("a.rec"));
+        Files.move(server.object("some/prefix/" + name("b.rec")), server.object("some/prefix/" + name("a.rec")));
+
+        assertFails(Kind.CORRUPT, () -> chunks.read(name("a.rec"), 0, 1_000));
+        assertFails(Kind.CORRUPT, () -> chunks.merge(name("c.rec"), List.of(new ChunkSlice(name("a.rec"), 1_000))));
     }
 
     @Test
