@@ -37,7 +37,7 @@ public final class Started {
     }
 
     /** Ends everything, the newest first; whatever fails does not keep the rest from being ended. */
-    void end() {
+    public void end() {
         while (!parts.isEmpty()) {
             Part part = parts.pop();
             long start = System.nanoTime();

@@ -93,6 +93,11 @@ final class CheckpointPolicy {
                 || (frames > 0 && clock.millis() >= due);
     }
 
+    /** Whether anything was logged since the last checkpoint. */
+    boolean hasChanges() {
+        return frames > 0;
+    }
+
     boolean isQuiet() {
         return quietTicks >= QUIET_TICKS;
     }

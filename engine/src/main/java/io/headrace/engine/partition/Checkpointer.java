@@ -234,7 +234,8 @@ final class Checkpointer {
      */
     void drain(boolean mayStay, Consumer<Boolean> drained) {
         handOver.beginDrain(newest, drained);
-        if (mayStay) {
+        // A node that stops leaves a current checkpoint, so that long-term storage alone suffices for a rebuild.
+        if (mayStay || policy.hasChanges()) {
             policy.demand();
         }
         goOn();

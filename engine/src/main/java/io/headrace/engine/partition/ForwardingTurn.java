@@ -74,6 +74,11 @@ public abstract class ForwardingTurn<C, R> implements Turn<C, R> {
     }
 
     @Override
+    public long rebuildFrame() {
+        return turn.rebuildFrame();
+    }
+
+    @Override
     public long reclaimBelow() {
         return turn.reclaimBelow();
     }

@@ -3,6 +3,7 @@ package io.headrace.engine.partition;
 
 import io.headrace.engine.log.Callback;
 import io.headrace.engine.log.Checkpoint;
+import io.headrace.engine.log.Done;
 import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.PartitionCheckpoints;
 import io.headrace.engine.log.PartitionLog;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * Recovers a fresh state machine from an opened log: restores the newest intact checkpoint, then replays every frame after
  * it. Changed rows are written to the base now and then, so that they take no more memory than while serving.
  */
-final class Recovery {
+public final class Recovery {
     private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
 
     /** Rows to fetch at a time, at most: those that a record misses, and those that the next records will miss. */
@@ -74,6 +75,25 @@ final class Recovery {
         this.options = options;
         this.ahead = new ReadAhead(log, readBytes);
         this.replay = new Replay(machine, 1);
+    }
+
+    /**
+     * Recovers a machine that will not serve, for offline repair. The caller closes the log and the store.
+     */
+    public static void offline(
+            String name,
+            StateMachine<?, ?> machine,
+            PartitionLog log,
+            PartitionCheckpoints store,
+            Callback<Done> recovered) {
+        Recovery recovery =
+                new Recovery(name, machine, log, store, PartitionOptions.DEFAULT, Partition.READ_AHEAD_BYTES);
+        recovery.run(Callback.of(result -> recovered.done(Done.DONE), cause -> {
+            log.close();
+            store.close();
+            recovery.close();
+            recovered.failed(cause);
+        }));
     }
 
     /** May be called once. If it fails or is abandoned, {@link #close} must be called. */

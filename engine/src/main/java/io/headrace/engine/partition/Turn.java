@@ -68,6 +68,13 @@ public interface Turn<C, R> {
     /** Number of the newest committed frame. */
     long committedFrame();
 
+    /**
+     * The last frame that a rebuild from long-term storage would restore; {@link Long#MAX_VALUE} if the partition's checkpoints are not kept there.
+     */
+    default long rebuildFrame() {
+        return Long.MAX_VALUE;
+    }
+
     /** Data in frames below this one should move elsewhere now, see {@link PartitionLog#reclaimBelow}; 0 if all may stay. */
     long reclaimBelow();
 

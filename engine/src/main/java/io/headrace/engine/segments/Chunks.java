@@ -4,8 +4,10 @@ package io.headrace.engine.segments;
 import io.headrace.engine.log.LogException;
 import io.headrace.engine.segments.Chunk.Source;
 import io.headrace.engine.segments.tier.ChunkDeletions;
+import io.headrace.tiering.ChunkName;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -34,6 +36,9 @@ public final class Chunks {
 
     /** Volatile: the frame in which a chunk last became unused. */
     private long unusedIn;
+
+    /** Volatile: for the sources of joins that are not deleted yet, the frame in which the join ended. */
+    private final Map<Long, Long> joinedIn = new HashMap<>();
 
     /** Volatile: whether there may be unused chunks that {@link ChunkDeletions} has not taken up. */
     private boolean unnoticed = true;
@@ -152,6 +157,21 @@ public final class Chunks {
         return unusedIn;
     }
 
+    /** The frame in which a join replaced this chunk; 0 if none has since the restored checkpoint. */
+    public long joinedIn(long number) {
+        return joinedIn.getOrDefault(number, 0L);
+    }
+
+    /** The directory of this partition's chunks, with a trailing slash. */
+    public String directory(String partition) {
+        return partition + "-" + String.format(Locale.ROOT, "%016x", tag) + "/";
+    }
+
+    /** The name of a chunk within that directory. */
+    public String fileName(long number, long epoch) {
+        return number + "-" + epoch + (hasChecksums(number) ? ChunkName.CHECKSUM_SUFFIX : "");
+    }
+
     /** Tells the state how to apply the records about long-term storage. */
     void addChanges() {
         state.add(TierRecord.Storage.class, (record, frame) -> setStorage(record.tag(), record.identity()));
@@ -171,6 +191,7 @@ public final class Chunks {
         });
         state.add(TierRecord.ChunkDeleted.class, (record, frame) -> {
             rows.remove(record.chunk());
+            joinedIn.remove(record.chunk());
             count--;
         });
         state.add(TierRecord.JoinBegun.class, (record, frame) -> {
@@ -187,7 +208,7 @@ public final class Chunks {
         this.storage = identity;
     }
 
-    private void count(long number) {
+    void count(long number) {
         count++;
         next = Math.max(next, number + 1);
     }
@@ -301,6 +322,7 @@ public final class Chunks {
         if (record.joined() && segment != null && extents != null) {
             state.changed().add(segment);
             move(extents, join.number, bases);
+            bases.keySet().forEach(source -> joinedIn.put(source, frame));
         }
         rows.put(new Chunk(join.number, join.epoch, length));
         bases.keySet().stream()

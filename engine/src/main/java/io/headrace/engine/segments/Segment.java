@@ -20,12 +20,15 @@ public final class Segment {
 
     // Fixed for life.
     public final long id;
-    public final String name;
+
     public final boolean isTransient;
     final long createdMillis;
     public final long rolloverBytes;
 
     // Durable.
+    /** Changed only by {@link SegmentsRepair}. */
+    public String name;
+
     int scaleType;
     int targetRate;
     public boolean sealed;

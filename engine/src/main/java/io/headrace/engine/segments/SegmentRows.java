@@ -124,6 +124,12 @@ public final class SegmentRows {
         return scratch.readableBytes();
     }
 
+    /** Frees the name of a segment. The next {@link #write} stores its new name. */
+    void removeName(Segment segment) {
+        names.remove(key(segment.name));
+        segment.stored = false;
+    }
+
     /** A segment ends. */
     void remove(Segment segment) {
         if (segment.stored) {

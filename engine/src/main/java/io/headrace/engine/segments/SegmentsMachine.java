@@ -567,6 +567,10 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         }
     }
 
+    SegmentsState state() {
+        return state;
+    }
+
     /** Number of segments that are in memory. */
     public int hotSegments() {
         return state.hotCount();

@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The durable state of a {@code segments} partition. {@link #apply} is the only way to change it. */
+/** The durable state of a {@code segments} partition. {@link #apply} is the only way to change it while it serves. */
 public final class SegmentsState {
     /**
      * Most bytes that a piece in the log costs beside its data, in memory and in the log itself: it may be alone in its
@@ -445,6 +445,27 @@ public final class SegmentsState {
         segment.changedIn = frame;
         hot.change(segment);
         return segment;
+    }
+
+    /** Applies a record that is not in the log. Only for {@link SegmentsRepair}, like the next two methods. */
+    void repair(SegmentRecord record) {
+        changes.get(record).apply(record, 0);
+    }
+
+    void rename(Segment segment, String name) {
+        hot.remove(segment);
+        rows.removeName(segment);
+        segment.name = name;
+        hot.add(segment);
+        hot.change(segment);
+    }
+
+    /** Appends the whole of a chunk to a segment. */
+    void extend(Segment segment, Chunk chunk) {
+        segment.extentsToAdd().addInChunk(segment.length, chunk.number, 0);
+        segment.length += chunk.length;
+        bytes += chunk.length;
+        hot.change(segment);
     }
 
     private void add(Segment segment) {

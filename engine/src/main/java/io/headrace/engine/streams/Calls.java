@@ -18,7 +18,7 @@ final class Calls {
 
     private Calls() {}
 
-    private static Call create(StreamData stream, long segmentId, StreamConfiguration configuration) {
+    static Call.ToSegment create(StreamData stream, long segmentId, StreamConfiguration configuration) {
         ScalingPolicy scaling = configuration.scaling();
         SegmentCommand.Create create = new SegmentCommand.Create(
                 SegmentNames.segment(stream.name(), segmentId),

@@ -123,18 +123,24 @@ final class KeyValueTables implements Workflow {
         if (table == null) {
             return calls;
         }
-        TableConfiguration configuration = table.configuration();
-        int keyLength = configuration.primaryKeyLength() + configuration.secondaryKeyLength();
+
         boolean creation = c.state().work(subject) instanceof Work.CreateTable;
-        for (SegmentRange segment : segments(table)) {
-            String name = SegmentNames.tableSegment(of.scope(), of.table(), segment.id());
-            calls.add(
-                    creation
-                            ? new Call.ToSegment(
-                                    new SegmentCommand.CreateTable(name, keyLength, configuration.rolloverBytes()))
-                            : Calls.delete(name));
+        for (SegmentCommand create : creations(table)) {
+            calls.add(creation ? new Call.ToSegment(create) : Calls.delete(create.segment()));
         }
         return calls;
+    }
+
+    /** The commands that create the segments of a table. */
+    static List<SegmentCommand.CreateTable> creations(TableRow table) {
+        TableConfiguration configuration = table.configuration();
+        int keyLength = configuration.primaryKeyLength() + configuration.secondaryKeyLength();
+        return segments(table).stream()
+                .map(segment -> new SegmentCommand.CreateTable(
+                        SegmentNames.tableSegment(table.scope(), table.table(), segment.id()),
+                        keyLength,
+                        configuration.rolloverBytes()))
+                .toList();
     }
 
     @Override

@@ -104,6 +104,11 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         runReady(c);
     }
 
+    /** Returns a view of the segments that this state refers to, for offline repair. */
+    public SegmentInventory inventory() {
+        return new SegmentInventory(state);
+    }
+
     private Context context(Turn<StreamCommand, StreamReply> turn) {
         return new Context(turn, state, workflows, waiters, quota, released);
     }

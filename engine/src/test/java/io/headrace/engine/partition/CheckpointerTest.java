@@ -126,6 +126,13 @@ class CheckpointerTest {
         assertThat(storage.saves).isEqualTo(1);
     }
 
+    @Test
+    void checkpointsEvenOneFrameWhenItsNodeStops() {
+        write(1, 10);
+        checkpointer.drain(false, drained::add);
+        assertThat(storage.saves).isEqualTo(1);
+    }
+
     /** Logs frames, and then nothing for some seconds. */
     private void writeAndPause(int frames, int frameBytes) {
         write(frames, frameBytes);

@@ -65,7 +65,7 @@ final class DescriptorNodes {
         new Write(partition, version, descriptor, callback, System.nanoTime()).attempt();
     }
 
-    private static String path(String partition) {
+    static String path(String partition) {
         return ROOT + "/" + partition;
     }
 
@@ -89,7 +89,7 @@ final class DescriptorNodes {
         }
     }
 
-    private static LogException unavailable(String partition, String what, Code code) {
+    static LogException unavailable(String partition, String what, Code code) {
         return new LogException(
                 LogException.Kind.UNAVAILABLE,
                 what + " the descriptor of log " + partition + " failed: ZooKeeper says " + code,

@@ -26,6 +26,9 @@ public final class ZooKeeperTokenIssuer implements TokenIssuer, AutoCloseable {
     private static final String PATH = "/headrace/storage-generation";
     private static final long RETRY_MILLIS = 100;
 
+    /** Exceeds the number of tokens that the previous metadata may have issued while the storage rejected writes. */
+    private static final long TAKEOVER_GAP = 100_000_000;
+
     private final String cluster;
     private final long timeoutNanos;
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
@@ -62,9 +65,13 @@ public final class ZooKeeperTokenIssuer implements TokenIssuer, AutoCloseable {
         return ClaimToken.create(update(generation -> generation + 1));
     }
 
-    /** Accepts a token and all earlier ones. Only for metadata that has just been rebuilt from the storage. */
-    public void adopt(ClaimToken token) {
-        update(generation -> Math.max(generation, token.generation()));
+    /**
+     * Takes the storage over from every other copy of the metadata. Only for metadata that is being rebuilt from the storage.
+     *
+     * @param storedGeneration of the newest token in the storage; 0 if there is none
+     */
+    public void takeOver(long storedGeneration) {
+        update(generation -> Math.max(generation, storedGeneration) + TAKEOVER_GAP);
     }
 
     @Override

@@ -139,7 +139,7 @@ final class CheckpointChunks {
         }
     }
 
-    private static void throwUnlessCorrupt(LogException e) {
+    static void throwUnlessCorrupt(LogException e) {
         if (e.kind() != LogException.Kind.CORRUPT) {
             throw e;
         }

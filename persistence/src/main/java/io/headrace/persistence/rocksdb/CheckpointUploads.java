@@ -2,6 +2,7 @@
 package io.headrace.persistence.rocksdb;
 
 import io.headrace.engine.log.Checkpoint;
+import io.headrace.engine.log.Epochs;
 import io.headrace.engine.log.LogException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -9,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -17,6 +19,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -40,7 +44,7 @@ import org.slf4j.LoggerFactory;
 final class CheckpointUploads {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointUploads.class);
     private static final String TABLE = ".sst";
-    private static final Pattern NUMBERED = Pattern.compile("(\\d{1,18})-\\d{1,18}\\.[a-z.]+");
+    private static final Pattern NUMBERED = Pattern.compile("(\\d{1,18})-(\\d{1,18})\\.[a-z.]+");
     private static final Pattern OTHER_FILE = Pattern.compile("CURRENT|MANIFEST-\\d+");
 
     private final CheckpointChunks chunks;
@@ -92,14 +96,14 @@ final class CheckpointUploads {
                     checkpoint + " is in the storage " + other + ", not in " + identity()
                             + ", which is configured: is it another directory or bucket?");
         }
-        return CheckpointChunks.fromEitherCopy(chunk, copy -> load(copy, checkpoint));
+        return CheckpointChunks.fromEitherCopy(chunk, copy -> load(copy, frame -> frame == checkpoint.frame()));
     }
 
-    private Manifest load(String chunk, Checkpoint checkpoint) {
+    private Manifest load(String chunk, LongPredicate isExpectedFrame) {
         ByteBuf bytes = chunks.load(chunk);
         try {
             Manifest manifest = Manifest.decode(bytes);
-            if (manifest.frame() != checkpoint.frame()) {
+            if (!isExpectedFrame.test(manifest.frame())) {
                 throw new IllegalArgumentException("it is that of frame " + manifest.frame());
             }
             return manifest;
@@ -108,6 +112,43 @@ final class CheckpointUploads {
         } finally {
             bytes.release();
         }
+    }
+
+    /** See {@link RocksCheckpointStore#discover}. */
+    List<Checkpoint> discover(Consumer<String> corrupt) {
+        List<String> manifests = chunks.list(prefix).stream()
+                .map(chunk -> chunk.substring(prefix.length()).replace(StoredFile.COPY_SUFFIX, ""))
+                .filter(name -> name.endsWith(".manifest"))
+                .distinct()
+                .map(NUMBERED::matcher)
+                .filter(Matcher::matches)
+                .sorted(Comparator.comparingLong((Matcher name) -> Long.parseLong(name.group(1)))
+                        .thenComparingLong(name -> Long.parseLong(name.group(2)))
+                        .reversed())
+                .map(name -> prefix + name.group())
+                .toList();
+        List<Checkpoint> found = new ArrayList<>();
+        for (String chunk : manifests) {
+            try {
+                found.add(new Checkpoint(
+                        identity() + ":" + chunk,
+                        CheckpointChunks.fromEitherCopy(chunk, copy -> load(copy, frame -> true))
+                                .frame()));
+            } catch (LogException e) {
+                CheckpointChunks.throwUnlessCorrupt(e);
+                corrupt.accept(String.valueOf(e.getMessage()));
+            }
+        }
+        return found;
+    }
+
+    long highestEpoch() {
+        return chunks.list(prefix).stream()
+                .map(chunk -> NUMBERED.matcher(chunk.substring(prefix.length())))
+                .filter(Matcher::matches)
+                .mapToLong(name -> Long.parseLong(name.group(1)))
+                .max()
+                .orElse(0);
     }
 
     private static String manifest(Checkpoint checkpoint) {
@@ -258,6 +299,6 @@ final class CheckpointUploads {
 
     private boolean isOfFormerOwner(String chunk) {
         Matcher numbered = NUMBERED.matcher(chunk.substring(prefix.length()));
-        return numbered.matches() && Long.parseLong(numbered.group(1)) < epoch;
+        return numbered.matches() && Epochs.mayCollect(epoch, Long.parseLong(numbered.group(1)));
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.rocksdb;
 
+import io.headrace.engine.log.Checkpoint;
 import io.headrace.engine.log.CheckpointStore;
 import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.PartitionCheckpoints;
@@ -17,6 +18,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -65,6 +67,11 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
         this.readers = threads("rows-readers", options.readers());
     }
 
+    /** Deletes the local databases of a closed store. A failure is only logged. */
+    public static void deleteDirectory(Path directory) {
+        LocalDirectory.delete(directory);
+    }
+
     private static ExecutorService threads(String name, int count) {
         AtomicInteger number = new AtomicInteger();
         return Executors.newFixedThreadPool(count, task -> {
@@ -100,6 +107,21 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
                     LogException.Kind.UNAVAILABLE, "partition " + partition + " is not open on this node");
         }
         return verifier.verify(bytesRead);
+    }
+
+    /**
+     * Finds the checkpoints of a partition without its log descriptor, newest first. Blocks.
+     *
+     * @param corrupt receives an error message for each manifest that has no intact copy
+     * @throws LogException UNAVAILABLE if the storage fails
+     */
+    public List<Checkpoint> discover(String partition, Consumer<String> corrupt) {
+        return new CheckpointUploads(chunks, partition, 0, () -> false).discover(corrupt);
+    }
+
+    /** The highest epoch among the stored checkpoint files of a partition; 0 if there are none. Blocks. */
+    public long highestEpoch(String partition) {
+        return new CheckpointUploads(chunks, partition, 0, () -> false).highestEpoch();
     }
 
     /** By open partition, the checkpoint files that have no intact copy and have not been replaced yet. Thread-safe. */

@@ -184,6 +184,11 @@ final class CommandSpecs {
                         CertificateCommand.NAME,
                         CertificateCommand.with(command(CertificateCommand.NAME, CertificateCommand.ABOUT)))
                 .addSubcommand("status", status)
+                .addSubcommand(
+                        RebuildCommand.NAME,
+                        configured(
+                                RebuildCommand.with(command(RebuildCommand.NAME, RebuildCommand.ABOUT)),
+                                RebuildCommand.SETTINGS))
                 .addSubcommand("drain", drain)
                 .addSubcommand("weigh", weigh)
                 .addSubcommand("rebalance", rebalance)

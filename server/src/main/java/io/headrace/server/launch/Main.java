@@ -297,6 +297,10 @@ public final class Main {
             return 0;
         }
         Settings settings = resolve(command);
+        if (command.commandSpec().name().equals(RebuildCommand.NAME)) {
+            RebuildCommand.run(command, settings, out);
+            return 0;
+        }
         String zooKeeper = settings.get(Settings.ZOOKEEPER)
                 .orElseThrow(() -> new SettingsException(
                         "say with --" + Settings.ZOOKEEPER.name() + " where the cluster's ZooKeeper is"));

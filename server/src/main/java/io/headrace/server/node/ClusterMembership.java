@@ -26,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** How a node finds its cluster, takes a name in it, and leaves it. Waits for others: only for the start and the end of a node. */
-final class ClusterMembership {
+public final class ClusterMembership {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterMembership.class);
 
     /** File in the data directory by which a node that is started again ends its former session. */
@@ -67,16 +67,18 @@ final class ClusterMembership {
     /** Finds the cluster, or founds it, and takes a name in it. */
     Member enter(Path data) throws IOException, InterruptedException {
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, (int) START_LIMIT.toMillis())) {
-            ClusterFacts facts = agreedUpon(admin.factsOr(proposed()));
+            ClusterFacts facts =
+                    agreedUpon(admin.factsOr(layout(UUID.randomUUID().toString(), settings)));
             String node = NodeFile.readOrCreate(data, settings, facts.id()).node();
             awaitName(admin, node, data);
             return new Member(facts, node);
         }
     }
 
-    private ClusterFacts proposed() {
+    /** The slot tables that a cluster gets when it is created with these settings. */
+    public static ClusterFacts layout(String id, Settings settings) {
         return new ClusterFacts(
-                UUID.randomUUID().toString(),
+                id,
                 table(settings.get(Settings.SEGMENTS_PARTITIONS)),
                 table(settings.get(Settings.STREAMS_PARTITIONS)));
     }

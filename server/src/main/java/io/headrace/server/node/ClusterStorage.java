@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * Opens the storage that all nodes of a cluster share: logs on the bookies, and long-term storage, which also has the checkpoints.
  * Waits for it: only for the start of a node.
  */
-final class ClusterStorage {
+public final class ClusterStorage {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterStorage.class);
 
     private static final Duration START_LIMIT = Duration.ofSeconds(60);
@@ -147,12 +147,22 @@ final class ClusterStorage {
         }
     }
 
-    private LogOptions logOptions() {
+    /** The address of a cluster's checkpoints within its long-term storage. */
+    public static URI checkpointAddress(URI longTermStorage) {
+        return LongTermStorage.below(longTermStorage, "checkpoints");
+    }
+
+    /** The options for a cluster's logs, with the default session timeout. */
+    public static LogOptions logOptions(Settings settings, String zooKeeper, Optional<ProcessCertificate> certificate) {
         Quorums bookies = settings.get(Settings.BOOKIES);
         return LogOptions.of(zooKeeper)
                 .withQuorums(bookies.ensemble(), bookies.write(), bookies.ack())
                 .withRacks(settings.get(Settings.BOOKIE_RACKS))
-                .withCertificate(certificate)
+                .withCertificate(certificate);
+    }
+
+    private LogOptions logOptions() {
+        return logOptions(settings, zooKeeper, certificate)
                 // The loss of this session costs nothing, and a short one keeps logs from waiting long for a silent
                 // server.
                 .withSession(sessionMillis);
@@ -160,8 +170,7 @@ final class ClusterStorage {
 
     /** Checkpoints are stored beside the data, where the next owner of a partition finds them. */
     RocksCheckpointStore checkpoints(Path data, StorageClaim claim) throws IOException {
-        ChunkStorage chunks = started.add(
-                "chunks", ChunkStorages.open(LongTermStorage.below(tier, "checkpoints")), ChunkStorage::close);
+        ChunkStorage chunks = started.add("chunks", ChunkStorages.open(checkpointAddress(tier)), ChunkStorage::close);
         return started.add(
                 "rows",
                 new RocksCheckpointStore(data.resolve("rows"), claim.guard(chunks), RocksOptions.DEFAULT),

@@ -102,6 +102,17 @@ final class InProcessCluster implements AutoCloseable {
         }
     }
 
+    /** Moves all partitions to a new node first: unlike a shutdown, a move waits for its checkpoints without a time limit. */
+    void checkpointAndStopNodes() {
+        int running = nodes.size();
+        startNode("tier2-delay", "1h");
+        for (int i = 0; i < running; i++) {
+            expect(0, "cluster drain node-" + i);
+        }
+        expect(0, "cluster rebalance");
+        stopNodes();
+    }
+
     void stopNodes() {
         nodes.forEach(Server::end);
         nodes.clear();

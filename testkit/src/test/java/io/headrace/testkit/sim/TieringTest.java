@@ -493,6 +493,11 @@ class TieringTest {
             restart();
         }
         simulation.runUntil(() -> tier.hasSettled() && done("merge") > 0, MAX_STEPS, "they are joined");
+        assertThat(done("delete"))
+                .as("a rebuild needs the sources until a checkpoint names their target")
+                .isZero();
+        simulation.runFor(PartitionOptions.DEFAULT.checkpointMillis() * 1_000);
+        settle();
         assertThat(tier.storage.names()).hasSizeLessThan(4);
         assertThat(read("a", 0, data.length)).isEqualTo(data);
     }

@@ -106,6 +106,12 @@ public final class ClusterAdmin implements AutoCloseable {
         return facts().orElseThrow();
     }
 
+    /** Replaces the facts, which a node may have created when it found an empty ZooKeeper. Only for a rebuild. */
+    public void replaceFacts(ClusterFacts facts) throws InterruptedException {
+        factsOr(facts);
+        set(Paths.FACTS, facts.toJson().toBuffer().getBytes());
+    }
+
     /**
      * Makes sure that a node has the same long-term storage as the first one.
      *

@@ -19,7 +19,6 @@ import io.headrace.tiering.Done;
 import io.headrace.tiering.StorageException;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -109,11 +108,11 @@ final class ChunkAccess {
 
     /** What the names of all chunks of this partition begin with. */
     String prefix() {
-        return tier.partition() + "-" + String.format(Locale.ROOT, "%016x", chunks.tag()) + "/";
+        return chunks.directory(tier.partition());
     }
 
     private String name(long chunk, long epochOfChunk) {
-        return prefix() + chunk + "-" + epochOfChunk + (chunks.hasChecksums(chunk) ? ChunkName.CHECKSUM_SUFFIX : "");
+        return prefix() + chunks.fileName(chunk, epochOfChunk);
     }
 
     String name(Chunk chunk) {

@@ -2,6 +2,7 @@
 package io.headrace.engine.segments.tier;
 
 import io.headrace.codecs.flow.Backoff;
+import io.headrace.engine.log.Epochs;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.Chunk;
 import io.headrace.engine.segments.Chunks;
@@ -72,7 +73,7 @@ public final class ChunkDeletions {
         }
         if (unused.isEmpty() && inFlight == 0 && !looking && chunks.takeUnnoticed()) {
             looking = true;
-            OwnCommand.StorageTask.begin(turn, later -> look(), () -> {
+            OwnCommand.StorageTask.begin(turn, this::look, () -> {
                 looking = false;
                 chunks.unnoticed();
             });
@@ -88,12 +89,12 @@ public final class ChunkDeletions {
      * Takes up the next unused chunks, among them those that could not be deleted before. Called while no deletion is under
      * way.
      */
-    private void look() {
+    private void look(Turn<SegmentCommand, SegmentReply> turn) {
         List<Chunk> found = chunks.rows().unused(lookFrom, CHUNKS_PER_LOOKUP);
         looking = false;
         unusedIn = chunks.unusedIn();
         for (Chunk chunk : found) {
-            if (writer.isOpen(chunk.number())) {
+            if (writer.isOpen(chunk.number()) || isNeededForRebuild(chunk, turn)) {
                 chunks.unnoticed();
             } else {
                 unused.add(chunk);
@@ -105,6 +106,14 @@ public final class ChunkDeletions {
             chunks.unnoticed();
         }
         lookFrom = isLast ? 0 : found.get(CHUNKS_PER_LOOKUP - 1).number + 1;
+    }
+
+    /**
+     * The source of a join is kept until a checkpoint names the target: a rebuild would otherwise lose old data. A failing storage may be full
+     * and unable to store that checkpoint, so then deletion comes first.
+     */
+    private boolean isNeededForRebuild(Chunk chunk, Turn<SegmentCommand, SegmentReply> turn) {
+        return chunks.joinedIn(chunk.number()) > turn.rebuildFrame() && !writer.isFailing();
     }
 
     /** Begins as many deletions as may be under way. Each that has succeeded calls for the next one. */
@@ -169,7 +178,7 @@ public final class ChunkDeletions {
         Map<String, Named> former = new LinkedHashMap<>();
         for (ChunkInfo info : page.chunks()) {
             Named named = named(info.chunk());
-            if (named != null && named.epoch < access.epoch()) {
+            if (named != null && Epochs.mayCollect(access.epoch(), named.epoch)) {
                 former.put(info.chunk(), named);
             }
         }

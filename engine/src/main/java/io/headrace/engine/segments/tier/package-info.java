@@ -32,7 +32,8 @@
  *       failure down to the damaged bytes ({@code ReadWindow}) and record them in the partition's {@code DamageTable}.
  *   <li><b>Deletion</b> follows the commit that made a chunk unused. Chunks of earlier epochs that an owner does not
  *       know after recovery are garbage. It finds them by listing, at the beginning and again later, because a former
- *       owner may write on until its log refuses it.
+ *       owner may write on until its log refuses it. Chunks from before a rebuild are spared, and in a cluster the sources
+ *       of a join are kept until a checkpoint names its target.
  *   <li><b>Reads.</b> Blocks have one size and are filled in place. A reply refers to blocks, unless it is so small
  *       that it would hold much more memory than it has bytes.
  *   <li><b>While the storage is away</b> everything stays in the log, up to a bound on bytes, in which each piece

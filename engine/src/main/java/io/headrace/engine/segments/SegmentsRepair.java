@@ -1,0 +1,199 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.engine.segments;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/**
+ * Repairs the state of a partition that does not serve. Nothing is logged: the caller stores the result as a checkpoint.
+ *
+ * <p>Lost bytes keep their offsets. They are assigned to chunks that do not exist, so readers get the same error, and operators the same
+ * remedy, as for any missing chunk.
+ *
+ * <p>A method that throws {@link io.headrace.engine.state.NotInMemory} can be called again once the rows are loaded.
+ */
+public final class SegmentsRepair {
+    /** Part of the name of a segment that no stream refers to any more. As a suffix it does not change the slot. */
+    private static final String ORPHAN_SUFFIX = "#orphaned.";
+
+    private final SegmentsState state;
+    private final long epoch;
+    private final long nowMillis;
+    private final BiConsumer<String, String> findings;
+    private long newestChangeMillis;
+
+    /**
+     * Starts the repair of a restored machine.
+     *
+     * @param epoch in which the result is stored
+     * @param findings receives the name of a segment and a description of each loss or change
+     */
+    public SegmentsRepair(SegmentsMachine machine, long epoch, long nowMillis, BiConsumer<String, String> findings) {
+        this.state = machine.state();
+        this.epoch = epoch;
+        this.nowMillis = nowMillis;
+        this.findings = findings;
+        state.changed().writeAll();
+    }
+
+    /**
+     * Returns the directory of the partition's chunks.
+     *
+     * @param tag random; used, with {@code identity}, if the state does not name a storage yet
+     */
+    public String attachStorage(String partition, String identity, long tag) {
+        if (state.chunks().storage().isEmpty()) {
+            state.repair(new TierRecord.Storage(tag, identity));
+        }
+        return state.chunks().directory(partition);
+    }
+
+    /** The number of the next segment after {@code id}, or 0 at the end. Start with 0. */
+    public long nextSegment(long id) {
+        state.trimAll();
+        return state.rows().nextId(id);
+    }
+
+    /** The latest modification among the segments passed to {@link #discardLog}, in milliseconds since 1970; 0 if there were none. */
+    public long newestChangeMillis() {
+        return newestChangeMillis;
+    }
+
+    /** Renames a segment that stream metadata does not know, so that a later segment of that name does not inherit its data. */
+    public void setAsideIf(long id, Predicate<String> isOrphan) {
+        Segment segment = Objects.requireNonNull(state.find(id));
+        if (segment.name.contains(ORPHAN_SUFFIX) || !isOrphan.test(segment.name)) {
+            return;
+        }
+        long bytes = segment.table == null ? segment.length - segment.startOffset : segment.table.length();
+        if (bytes > 0) {
+            findings.accept(segment.name, bytes + " bytes are lost: stream metadata does not know this segment");
+        }
+        segment.sealed = true;
+        state.damage().remove(id, 0, Long.MAX_VALUE);
+        state.rename(segment, segment.name + ORPHAN_SUFFIX + epoch);
+    }
+
+    /**
+     * Marks the bytes of a segment as lost that are in the log or in missing chunks.
+     *
+     * @param isStored whether the partition's directory has a chunk of that name
+     */
+    public void discardLog(long id, Predicate<String> isStored) {
+        Segment segment = Objects.requireNonNull(state.find(id));
+        newestChangeMillis = Math.max(newestChangeMillis, segment.lastModifiedMillis);
+        Extents extents = segment.extents;
+        if (extents == null) {
+            return;
+        }
+        for (int piece : missingPieces(extents, isStored)) {
+            markLost(segment, extents.offset(piece), extents.end(piece, segment.length), "the chunk is missing");
+        }
+        for (int first = extents.firstInLog(); first < extents.count(); first = extents.firstInLog(first)) {
+            long from = extents.offset(first);
+            int last = first;
+            while (last + 1 < extents.count()
+                    && !extents.isInChunk(last + 1)
+                    && extents.end(last + 1, segment.length) - from <= Extents.MAX_CHUNK_BYTES) {
+                last++;
+            }
+            long to = extents.end(last, segment.length);
+            long chunk = state.chunks().next();
+            state.repair(new TierRecord.Flushed(id, from, to, chunk, epoch, 0));
+            state.repair(new TierRecord.ChunkSealed(chunk));
+            markLost(segment, from, to, "not in long-term storage at the last checkpoint");
+        }
+    }
+
+    private List<Integer> missingPieces(Extents extents, Predicate<String> isStored) {
+        List<Integer> pieces = IntStream.range(0, extents.count())
+                .filter(extents::isInChunk)
+                .boxed()
+                .toList();
+        Chunks chunks = state.chunks();
+        chunks.rows().need(pieces.stream().map(extents::chunk).toList());
+        return pieces.stream()
+                .filter(piece -> {
+                    Chunk chunk = Objects.requireNonNull(chunks.find(extents.chunk(piece)));
+                    return !isStored.test(chunks.fileName(chunk.number, chunk.epoch));
+                })
+                .toList();
+    }
+
+    /**
+     * Brings a segment into line with its stream, whose partition may have been restored to an earlier or later time.
+     *
+     * @param mayReopen whether the stream's metadata went back in time; otherwise a client has sealed the segment
+     */
+    public void reconcile(ExpectedSegment expected, boolean mayReopen) {
+        Segment segment = state.find(expected.name());
+        if (segment == null) {
+            segment = create(expected.creation());
+            findings.accept(segment.name, "its contents are lost: the segment is missing and is recreated empty");
+        }
+        long knownLength = segment.length;
+        while (segment.length < expected.minLength()) {
+            Chunk absent = new Chunk(state.chunks().next(), epoch, (int)
+                    Math.min(expected.minLength() - segment.length, Extents.MAX_CHUNK_BYTES));
+            state.chunks().count(absent.number);
+            state.chunks().rows().put(absent);
+            state.extend(segment, absent);
+        }
+        if (segment.startOffset < expected.startOffset()) {
+            state.repair(new SegmentRecord.Truncate(segment.id, nowMillis, expected.startOffset()));
+        }
+        markLost(segment, knownLength, segment.length, "written after the last checkpoint");
+        if (expected.sealing() == ExpectedSegment.Sealing.SEALED && !segment.sealed) {
+            state.repair(new SegmentRecord.Seal(segment.id, nowMillis));
+        } else if (expected.sealing() == ExpectedSegment.Sealing.OPEN && segment.sealed && mayReopen) {
+            segment.sealed = false;
+            state.changed().add(segment);
+            findings.accept(segment.name, "reopened: stream metadata does not know that it was sealed");
+        }
+        state.trimAll();
+    }
+
+    private Segment create(SegmentCommand command) {
+        long id = state.nextId();
+        if (command instanceof SegmentCommand.CreateTable table) {
+            state.repair(new SegmentRecord.CreateTable(
+                    id, nowMillis, table.keyLength(), table.rolloverBytes(), table.segment()));
+        } else if (command instanceof SegmentCommand.CreateMirrored mirrored) {
+            create(mirrored.create()).mirror = mirrored.mirror();
+        } else {
+            SegmentCommand.Create create = (SegmentCommand.Create) command;
+            state.repair(new SegmentRecord.Create(
+                    id,
+                    nowMillis,
+                    false,
+                    create.scaleType(),
+                    create.targetRate(),
+                    create.rolloverBytes(),
+                    create.segment()));
+        }
+        return Objects.requireNonNull(state.find(id));
+    }
+
+    private void markLost(Segment segment, long offset, long to, String cause) {
+        long from = Math.max(offset, segment.startOffset);
+        if (from >= to) {
+            return;
+        }
+        // An orphan has no readers and was reported as a whole, so there is nothing left to decide.
+        boolean isOrphan = segment.name.contains(ORPHAN_SUFFIX);
+        state.repair(new TierRecord.DamageRecorded(new DamagedRange(
+                segment.id,
+                segment.name,
+                from,
+                to,
+                segment.times.eventFrom(to, segment.length),
+                isOrphan,
+                "lost in a rebuild: " + cause)));
+        if (!isOrphan) {
+            findings.accept(segment.name, "offsets " + from + " to " + to + " are lost: " + cause);
+        }
+    }
+}

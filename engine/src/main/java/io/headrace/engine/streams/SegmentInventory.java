@@ -1,0 +1,158 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.engine.streams;
+
+import io.headrace.codecs.name.SegmentName;
+import io.headrace.engine.segments.ExpectedSegment;
+import io.headrace.engine.segments.ExpectedSegment.Sealing;
+import io.headrace.engine.streams.api.SegmentRange;
+import io.headrace.engine.streams.api.StreamCut;
+import io.headrace.engine.streams.api.StreamName;
+import io.headrace.engine.streams.epochs.Epoch;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The segments that the streams and tables of a partition refer to. The partition must not serve while this view is used. */
+public final class SegmentInventory {
+    /** Clients report their positions unchecked. One this far beyond any measured length is ignored. */
+    private static final long MAX_UNVERIFIED_BYTES = 1L << 40;
+
+    private final State state;
+
+    /** Names of all segments of tables and open transactions. */
+    private final Set<String> otherSegments = new HashSet<>();
+
+    SegmentInventory(State state) {
+        this.state = state;
+        for (ScopeData scope : state.scopes.values()) {
+            scope.tables.values().forEach(table -> KeyValueTables.creations(table)
+                    .forEach(create -> otherSegments.add(create.segment())));
+            scope.streams.values().forEach(this::addTransactions);
+        }
+    }
+
+    private void addTransactions(StreamData stream) {
+        for (Row.TransactionRow transaction : stream.transactions.values()) {
+            for (SegmentRange segment : stream.graph.epoch(transaction.epoch()).segments()) {
+                otherSegments.add(SegmentNames.transactionSegment(
+                        stream.name(), SegmentName.numberOf(segment.id()), transaction.epoch(), transaction.id()));
+            }
+        }
+    }
+
+    /** The number of streams that users have created. */
+    public long userStreams() {
+        return state.scopes.values().stream()
+                .flatMap(scope -> scope.streams.values().stream())
+                .filter(stream -> stream.name().isUserStream())
+                .count();
+    }
+
+    /** All reader groups, as {@code scope/group}. */
+    public List<String> readerGroups() {
+        return state.scopes.values().stream()
+                .flatMap(scope -> scope.groups.values().stream())
+                .map(group -> group.scope() + "/" + group.group())
+                .toList();
+    }
+
+    /** Whether a segment in one of this partition's scopes belongs to a known stream, table or transaction. */
+    public boolean knows(String segment) {
+        if (otherSegments.contains(segment) || SegmentName.isTransientSegment(segment)) {
+            return true;
+        }
+        SegmentName name = SegmentName.parse(segment).orElseThrow();
+        StreamData stream = state.stream(new StreamName(name.scope(), name.stream()));
+        if (stream == null || SegmentName.isTransactionSegment(segment)) {
+            return false;
+        }
+        int ahead = name.epoch() - stream.row.currentEpoch();
+        return stream.graph.find(name.id()) != null || (ahead > 0 && ahead <= epochsInProgress(stream.work));
+    }
+
+    /** Workflows create the segments of an epoch before they log the epoch. */
+    private static int epochsInProgress(@Nullable Work work) {
+        if (work instanceof Work.Commit commit) {
+            return commit.step() == TransactionCommit.Step.MERGE ? 0 : 2;
+        }
+        return work instanceof Work.ScaleStream
+                        || work instanceof Work.ResplitStream
+                        || work instanceof Work.AdvanceStream
+                ? 1
+                : 0;
+    }
+
+    /** Visits each segment that must exist. */
+    public void forEachExpected(Consumer<ExpectedSegment> visitor) {
+        for (ScopeData scope : state.scopes.values()) {
+            for (StreamData stream : scope.streams.values()) {
+                if (stream.state() != Row.StreamState.CREATING && !(stream.work instanceof Work.DeleteStream)) {
+                    visit(stream, visitor);
+                }
+            }
+            for (Row.TableRow table : scope.tables.values()) {
+                if (table.state() == Row.TableState.ACTIVE) {
+                    KeyValueTables.creations(table)
+                            .forEach(create -> visitor.accept(new ExpectedSegment(create, Sealing.OPEN, 0, 0)));
+                }
+            }
+        }
+    }
+
+    private void visit(StreamData stream, Consumer<ExpectedSegment> visitor) {
+        Map<Long, Long> head = stream.head().offsets();
+        Map<Long, Long> lengths = knownLengths(stream);
+        Set<Long> current = ids(stream.current());
+        Set<Long> newest = ids(stream.graph.last());
+        Set<Long> visited = new HashSet<>(head.keySet());
+        Deque<Long> pending = new ArrayDeque<>(head.keySet());
+        while (!pending.isEmpty()) {
+            long id = pending.remove();
+            Sealing sealing = Sealing.SEALED;
+            if (!stream.isSealed() && newest.contains(id)) {
+                sealing = Sealing.OPEN;
+            } else if (!stream.isSealed()
+                    && (current.contains(id) || SegmentName.epochOf(id) > stream.row.currentEpoch())) {
+                sealing = Sealing.EITHER;
+            }
+            visitor.accept(new ExpectedSegment(
+                    Calls.create(stream, id, stream.configuration).command(),
+                    sealing,
+                    head.getOrDefault(id, 0L),
+                    lengths.getOrDefault(id, 0L)));
+            stream.graph.successors(id).stream()
+                    .map(SegmentRange::id)
+                    .filter(visited::add)
+                    .forEach(pending::add);
+        }
+    }
+
+    /** Retention truncates at these offsets later, so they must remain event boundaries. */
+    private Map<Long, Long> knownLengths(StreamData stream) {
+        List<StreamCut> cuts = new ArrayList<>(List.of(stream.head()));
+        stream.samples.values().forEach(sample -> cuts.add(sample.cut()));
+        Map<Long, Long> lengths = new HashMap<>(stream.sealedSizes);
+        cuts.forEach(cut -> cut.offsets().forEach((id, offset) -> lengths.merge(id, offset, Math::max)));
+        for (StreamCut position : Subscriptions.positions(stream, state)) {
+            position.offsets().forEach((id, offset) -> {
+                if (!stream.sealedSizes.containsKey(id)
+                        && offset <= lengths.getOrDefault(id, 0L) + MAX_UNVERIFIED_BYTES) {
+                    lengths.merge(id, offset, Math::max);
+                }
+            });
+        }
+        return lengths;
+    }
+
+    private static Set<Long> ids(Epoch epoch) {
+        return epoch.segments().stream().map(SegmentRange::id).collect(Collectors.toSet());
+    }
+}

@@ -1,0 +1,55 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.persistence.bookkeeper;
+
+import io.headrace.engine.log.Checkpoint;
+import java.util.List;
+import java.util.UUID;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.data.Stat;
+
+/** Replaces the logs of partitions that have no owner, for disaster recovery. Methods block, and throw {@link LogException} UNAVAILABLE if ZooKeeper fails. */
+public final class LogReplacer {
+    private final ZooKeeperSession session;
+
+    /** Uses the ZooKeeper session of a connected store. */
+    public LogReplacer(BookKeeperLogStore logs) {
+        this.session = logs.session();
+    }
+
+    /** Whether ZooKeeper has an intact descriptor that names ledgers of the partition. */
+    public boolean hasLedgers(String partition) throws InterruptedException {
+        try {
+            return !LogDescriptor.decode(session.client().getData(DescriptorNodes.path(partition), false, null))
+                    .ledgers()
+                    .isEmpty();
+        } catch (KeeperException.NoNodeException | IllegalArgumentException missingOrCorrupt) {
+            return false;
+        } catch (KeeperException e) {
+            throw DescriptorNodes.unavailable(partition, "reading", e.code());
+        }
+    }
+
+    /**
+     * Gives the partition an empty log that continues after a checkpoint. The previous ledgers are not deleted.
+     *
+     * @param epoch higher than that of any previous owner
+     */
+    public void replace(String partition, long epoch, Checkpoint checkpoint) throws InterruptedException {
+        byte[] descriptor = new LogDescriptor(
+                        epoch, UUID.randomUUID(), checkpoint.frame() + 1, List.of(checkpoint), List.of())
+                .encode();
+        String path = DescriptorNodes.path(partition);
+        try {
+            Stat stat = session.client().exists(path, false);
+            if (stat == null) {
+                session.client().create(path, descriptor, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+            } else {
+                session.client().setData(path, descriptor, stat.getVersion());
+            }
+        } catch (KeeperException e) {
+            throw DescriptorNodes.unavailable(partition, "writing", e.code());
+        }
+    }
+}

@@ -1,0 +1,201 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.rebuild;
+
+import io.headrace.engine.log.LogStore;
+import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
+import io.headrace.persistence.bookkeeper.LogOptions;
+import io.headrace.persistence.bookkeeper.LogReplacer;
+import io.headrace.persistence.bookkeeper.ZooKeeperTokenIssuer;
+import io.headrace.persistence.rocksdb.RocksCheckpointStore;
+import io.headrace.persistence.rocksdb.RocksOptions;
+import io.headrace.server.Started;
+import io.headrace.server.cli.text.CommandException;
+import io.headrace.server.node.ClusterMembership;
+import io.headrace.server.node.ClusterSecurity;
+import io.headrace.server.node.ClusterStorage;
+import io.headrace.server.node.NodePartitions;
+import io.headrace.server.settings.Settings;
+import io.headrace.server.storage.ClusterLabel;
+import io.headrace.tiering.ChunkStorage;
+import io.headrace.tiering.ChunkStorages;
+import io.headrace.tiering.StorageException;
+import io.headrace.tiering.StorageOptions;
+import io.headrace.tiering.SyncChunkClient;
+import io.headrace.tiering.claim.ClaimToken;
+import io.headrace.tiering.claim.GuardedStorage;
+import io.headrace.tiering.claim.StorageClaim;
+import io.headrace.verticles.cluster.ClusterFacts;
+import io.headrace.verticles.zookeeper.ClusterAdmin;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Checks the preconditions of a rebuild, opens the storages that it needs, and runs it. */
+public final class ClusterRebuild {
+    private static final int CONNECT_MILLIS = 30_000;
+
+    private final Settings settings;
+    private final Set<String> selected;
+    private final boolean apply;
+    private final PrintStream out;
+    private final Started started = new Started();
+
+    /**
+     * Describes one run.
+     *
+     * @param selected the partitions to rebuild; empty for the whole cluster
+     * @param apply false for a preview, which opens long-term storage read-only
+     */
+    public ClusterRebuild(Settings settings, Set<String> selected, boolean apply, PrintStream out) {
+        this.settings = settings;
+        this.selected = selected;
+        this.apply = apply;
+        this.out = out;
+    }
+
+    /**
+     * Prints the losses and, unless this is a preview, rebuilds. A run that has failed can be repeated.
+     *
+     * @throws CommandException if a precondition is not met or a storage fails
+     */
+    public void run() throws InterruptedException {
+        try {
+            rebuild();
+        } catch (IOException | StorageException e) {
+            throw CommandException.failed("the rebuild failed: " + e.getMessage());
+        } finally {
+            started.end();
+        }
+        out.printf(
+                "%n%s%n",
+                apply
+                        ? "Rebuilt. Start the nodes, then run headrace verify."
+                        : "This was a preview. To accept these losses, repeat the command with --apply.");
+    }
+
+    private void rebuild() throws IOException, InterruptedException {
+        URI address = settings.get(Settings.TIER2)
+                .filter(uri -> !uri.equals(Settings.NO_TIER2))
+                .orElseThrow(() ->
+                        CommandException.badUsage("--tier2 is required: pass the long-term storage of the cluster"));
+        String id = ClusterLabel.readId(address, StorageOptions.DEFAULTS)
+                .orElseThrow(() ->
+                        CommandException.failed(address + " has no data of a cluster: mount it, or correct --tier2"));
+        ChunkStorage storage = open(address);
+        ClusterFacts facts = new ClusterLabel(storage).layout().orElseGet(() -> layoutFromSettings(id));
+        List<String> all = NodePartitions.names(facts);
+        if (!all.containsAll(selected)) {
+            throw CommandException.badUsage(
+                    "unknown partition in " + selected + ": the cluster has " + String.join(", ", all));
+        }
+        out.println("cluster " + id);
+        if (selected.isEmpty() && !apply) {
+            prepare(facts, storage, address, GuardedStorage::readOnly, null);
+            return;
+        }
+
+        String zooKeeper = settings.get(Settings.ZOOKEEPER)
+                .orElseThrow(() -> CommandException.badUsage("--zookeeper is required with --apply or --partition"));
+        LogOptions options = ClusterStorage.logOptions(settings, zooKeeper, ClusterSecurity.of(settings));
+        ClusterAdmin admin =
+                started.add("ZooKeeper", ClusterAdmin.connect(zooKeeper, CONNECT_MILLIS), ClusterAdmin::close);
+        requireStoppedNodes(admin);
+        if (admin.bookies().isEmpty()) {
+            throw CommandException.failed(
+                    "no bookie is registered in the ZooKeeper at " + zooKeeper + ": start the bookies first");
+        }
+        BookKeeperLogStore logs = started.add("logs", BookKeeperLogStore.connect(options), BookKeeperLogStore::close);
+        LogReplacer replacer = new LogReplacer(logs);
+        ZooKeeperTokenIssuer issuer =
+                started.add("storage tokens", new ZooKeeperTokenIssuer(options, id), ZooKeeperTokenIssuer::close);
+        Optional<ClaimToken> newest =
+                ClaimToken.list(new SyncChunkClient(storage), id).stream().max(Comparator.naturalOrder());
+        if (selected.isEmpty()) {
+            requireNoLogs(replacer, all);
+            issuer.takeOver(newest.map(ClaimToken::generation).orElse(0L));
+        } else if (!admin.facts().equals(Optional.of(facts))
+                || !newest.map(issuer::hasIssued).orElse(true)) {
+            throw CommandException.failed(
+                    "the ZooKeeper at " + zooKeeper
+                            + " does not have the current metadata of this cluster: correct --zookeeper, or rebuild the whole cluster, without --partition");
+        }
+        if (!apply) {
+            prepare(facts, storage, address, GuardedStorage::readOnly, logs);
+            return;
+        }
+
+        // A conflict needs no handler: it makes the guarded storage fail.
+        StorageClaim claim = started.add(
+                "claim", new StorageClaim(storage, issuer, StorageClaim.PERIOD, reason -> {}), StorageClaim::close);
+        RebuildPlan plan = prepare(facts, storage, address, claim::guard, logs);
+        requireStoppedNodes(admin);
+        plan.commit(replacer);
+        // Last: without its ID in ZooKeeper, nodes refuse to start on a half-built cluster.
+        admin.replaceFacts(facts);
+    }
+
+    private RebuildPlan prepare(
+            ClusterFacts facts,
+            ChunkStorage storage,
+            URI address,
+            UnaryOperator<ChunkStorage> guard,
+            @Nullable LogStore logs)
+            throws IOException {
+        Path rows = started.add(
+                "temporary directory",
+                Files.createTempDirectory("headrace-rebuild"),
+                RocksCheckpointStore::deleteDirectory);
+        RocksCheckpointStore checkpoints = started.add(
+                "rows",
+                new RocksCheckpointStore(
+                        rows, guard.apply(open(ClusterStorage.checkpointAddress(address))), RocksOptions.DEFAULT),
+                RocksCheckpointStore::close);
+        Set<String> rebuilt = selected.isEmpty() ? Set.copyOf(NodePartitions.names(facts)) : selected;
+        RebuildPlan plan = started.add(
+                "partitions",
+                new RebuildPlan(facts, rebuilt, GuardedStorage.readOnly(storage), checkpoints, logs, out),
+                RebuildPlan::close);
+        plan.prepare();
+        return plan;
+    }
+
+    private ChunkStorage open(URI address) {
+        return started.add("long-term storage", ChunkStorages.open(address), ChunkStorage::close);
+    }
+
+    private ClusterFacts layoutFromSettings(String id) {
+        if (settings.isDefault(Settings.SEGMENTS_PARTITIONS) || settings.isDefault(Settings.STREAMS_PARTITIONS)) {
+            throw CommandException.failed(
+                    "the file cluster-layout in long-term storage is missing or corrupt (version 0.1.0 did not write it):"
+                            + " pass the cluster's --segments-partitions and --streams-partitions");
+        }
+        return ClusterMembership.layout(id, settings);
+    }
+
+    private static void requireStoppedNodes(ClusterAdmin admin) throws InterruptedException {
+        Set<String> running = new TreeSet<>(admin.view().nodes().keySet());
+        if (!running.isEmpty()) {
+            throw CommandException.failed(
+                    "nodes are running (" + String.join(", ", running) + "): stop all nodes first");
+        }
+    }
+
+    private static void requireNoLogs(LogReplacer replacer, List<String> partitions) throws InterruptedException {
+        for (String partition : partitions) {
+            if (replacer.hasLedgers(partition)) {
+                throw CommandException.failed("ZooKeeper still has a log of " + partition
+                        + ": name the lost partitions with --partition, or start ZooKeeper and the bookies"
+                        + " with empty directories to rebuild the whole cluster");
+            }
+        }
+    }
+}

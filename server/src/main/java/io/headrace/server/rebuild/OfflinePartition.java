@@ -1,0 +1,156 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.rebuild;
+
+import io.headrace.engine.log.Checkpoint;
+import io.headrace.engine.log.Done;
+import io.headrace.engine.log.Epochs;
+import io.headrace.engine.log.LogException;
+import io.headrace.engine.log.LogStore;
+import io.headrace.engine.log.PartitionCheckpoints;
+import io.headrace.engine.log.PartitionLog;
+import io.headrace.engine.partition.Recovery;
+import io.headrace.engine.partition.StateMachine;
+import io.headrace.engine.state.LayeredState;
+import io.headrace.engine.state.LoadedRows;
+import io.headrace.engine.state.NotInMemory;
+import io.headrace.persistence.bookkeeper.LogReplacer;
+import io.headrace.persistence.rocksdb.RocksCheckpointStore;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The state of one partition, loaded for repair either from its intact log or from long-term storage alone. */
+final class OfflinePartition implements AutoCloseable {
+    private static final long MAX_CHANGED_ROW_BYTES = 16 << 20;
+
+    private final String name;
+    private final StateMachine<?, ?> machine;
+    private final CallerLoop loop = new CallerLoop();
+    private final RocksCheckpointStore checkpoints;
+    private final PartitionCheckpoints store;
+    private final @Nullable PartitionLog log;
+    private final long epoch;
+    private long frame;
+
+    /** @param logs has the intact log; null if the partition is to be rebuilt */
+    OfflinePartition(
+            String name, StateMachine<?, ?> machine, RocksCheckpointStore checkpoints, @Nullable LogStore logs) {
+        this.name = name;
+        this.machine = machine;
+        this.checkpoints = checkpoints;
+        this.log = logs == null ? null : loop.<PartitionLog>await(opened -> logs.open(name, loop, () -> true, opened));
+        this.epoch = log == null ? Epochs.startOfNextEra(checkpoints.highestEpoch(name)) : log.epoch();
+        this.store = checkpoints.open(name, epoch, machine.rows() != null, loop);
+    }
+
+    long epoch() {
+        return epoch;
+    }
+
+    /** Loads the state, and describes its origin to {@code report}. */
+    void load(Consumer<String> report) {
+        PartitionLog intact = log;
+        if (intact != null) {
+            loop.<Done>await(recovered -> Recovery.offline(name, machine, intact, store, recovered));
+            frame = intact.nextFrame() - 1;
+            report.accept("keeps its log");
+            return;
+        }
+        for (Checkpoint checkpoint : checkpoints.discover(name, report)) {
+            ByteBuf snapshot;
+            try {
+                snapshot = restoreRows(checkpoint);
+            } catch (LogException e) {
+                if (e.kind() != LogException.Kind.CORRUPT) {
+                    throw e;
+                }
+                report.accept(String.valueOf(e.getMessage()));
+                continue;
+            }
+            try {
+                machine.restore(snapshot);
+            } finally {
+                snapshot.release();
+            }
+            frame = checkpoint.frame();
+            report.accept("returns to checkpoint "
+                    + checkpoint.location().substring(checkpoint.location().lastIndexOf('/') + 1)
+                    + "; any later change is lost");
+            return;
+        }
+        restoreRows(null).release();
+        report.accept("has no usable checkpoint: ALL OF ITS CONTENTS ARE LOST");
+    }
+
+    private ByteBuf restoreRows(@Nullable Checkpoint checkpoint) {
+        ByteBuf snapshot = loop.await(restored -> store.restore(checkpoint, restored));
+        LayeredState rows = machine.rows();
+        if (rows != null) {
+            rows.attach(store.base());
+        }
+        return snapshot;
+    }
+
+    /** Runs a step of a repair, repeating it until the rows that it reads are in memory. */
+    <T> T call(Supplier<T> step) {
+        LayeredState rows = Objects.requireNonNull(machine.rows());
+        if (rows.changedBytes() > MAX_CHANGED_ROW_BYTES) {
+            writeRows();
+        }
+        LoadedRows loaded = rows.missing();
+        while (true) {
+            rows.use(loaded);
+            try {
+                return step.get();
+            } catch (NotInMemory missing) {
+                loop.<LoadedRows>await(done -> rows.base().load(missing.reads(), loaded, done));
+            } finally {
+                rows.use(null);
+            }
+        }
+    }
+
+    /** As {@link #call}, without a result. */
+    void run(Runnable step) {
+        call(() -> {
+            step.run();
+            return Done.DONE;
+        });
+    }
+
+    private void writeRows() {
+        LayeredState rows = machine.rows();
+        if (rows != null) {
+            loop.<Done>await(written -> store.write(rows.freeze(), written));
+            rows.written();
+        }
+    }
+
+    /** Stores the state as the partition's only checkpoint: an older one would lack the repairs. Deletes no file. */
+    void commit(LogReplacer replacer) throws InterruptedException {
+        ByteBuf snapshot = Unpooled.buffer();
+        machine.snapshot(snapshot);
+        writeRows();
+        PartitionLog intact = log;
+        // A log that started at frame 1 would pass for the complete history of the partition.
+        long last = intact == null ? frame + 1 : frame;
+        Checkpoint checkpoint = loop.await(saved -> store.save(last, snapshot, saved));
+        if (intact == null) {
+            replacer.replace(name, epoch, checkpoint);
+        } else {
+            loop.<Done>await(published -> intact.publish(List.of(checkpoint), published));
+        }
+    }
+
+    @Override
+    public void close() {
+        store.close();
+        if (log != null) {
+            log.close();
+        }
+    }
+}

@@ -1,0 +1,203 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.node;
+
+import static io.headrace.server.node.InProcessCluster.events;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.headrace.server.DirectoryTrees;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(300)
+final class ClusterRebuildTest {
+    private static final String SEGMENTS = "segments-0,segments-1";
+
+    @TempDir
+    Path directory;
+
+    private InProcessCluster cluster;
+    private String rebuild;
+
+    @BeforeEach
+    void writeHundredEvents() throws Exception {
+        cluster = new InProcessCluster(directory);
+        rebuild = "cluster rebuild --bookies 1/1/1 --tier2 " + cluster.tier2.toUri();
+        cluster.startEnsemble();
+        cluster.startNode();
+        cluster.createStream("shop/orders");
+        cluster.writeAndFlush("shop/orders", 0, 100);
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    private void loseZooKeeperAndBookies() throws Exception {
+        cluster.stop();
+        Files.move(cluster.ensembleDirectory, directory.resolve("lost"));
+        cluster.startEnsemble();
+    }
+
+    private Path checkpoints() {
+        return cluster.tier2.resolve("checkpoints/checkpoints");
+    }
+
+    /** Stops the node, and leaves these partitions without a log and with the checkpoints of an earlier time. */
+    private void loseLogs(String partitions, Path earlierCheckpoints) throws Exception {
+        cluster.stopNodes();
+        for (String partition : partitions.split(",", -1)) {
+            DirectoryTrees.restore(
+                    earlierCheckpoints.resolve(partition), checkpoints().resolve(partition));
+            cluster.corruptLogDescriptor(partition);
+        }
+    }
+
+    private Path restartAndCopyCheckpoints() throws Exception {
+        cluster.checkpointAndStopNodes();
+        Path copy = DirectoryTrees.copy(checkpoints(), directory.resolve("earlier"));
+        cluster.startNode();
+        return copy;
+    }
+
+    private List<Path> storedData() throws IOException {
+        return DirectoryTrees.files(cluster.tier2).stream()
+                .filter(file -> !file.startsWith(cluster.tier2.resolve("tokens")))
+                .toList();
+    }
+
+    @Test
+    void rebuildsWholeClusterAndRejectsItsPreviousMetadata() throws Exception {
+        cluster.expect(0, "kvt create shop/prices");
+        cluster.expect(0, "kvt put shop/prices tea 3");
+        assertThat(cluster.expect(1, rebuild + " --apply")).contains("stop all nodes first");
+        assertThat(cluster.expect(2, rebuild + " --partition segments-9")).contains("unknown partition");
+        assertThat(cluster.expect(1, rebuild + "/typo")).contains("has no data of a cluster");
+        cluster.checkpointAndStopNodes();
+        assertThat(cluster.expect(1, rebuild + " --apply")).contains("still has a log");
+        loseZooKeeperAndBookies();
+        assertThatThrownBy(cluster::startNode).hasMessageContaining("cluster rebuild");
+        assertThat(cluster.expect(1, rebuild + " --partition segments-0")).contains("rebuild the whole cluster");
+
+        List<Path> before = storedData();
+        assertThat(cluster.expect(0, rebuild)).contains("streams: 1", "preview").doesNotContainIgnoringCase("are lost");
+        assertThat(storedData()).isEqualTo(before);
+        cluster.expect(0, rebuild + " --apply");
+        cluster.expect(0, rebuild + " --apply");
+        cluster.startNode();
+        cluster.writeAndFlush("shop/orders", 100, 200);
+        assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 200));
+        assertThat(cluster.expect(0, "kvt get shop/prices tea")).startsWith("3");
+        cluster.checkpointAndStopNodes();
+        cluster.stop();
+        assertThat(storedData()).containsAll(before);
+
+        DirectoryTrees.restore(directory.resolve("lost"), cluster.ensembleDirectory);
+        cluster.startEnsemble();
+        assertThatThrownBy(cluster::startNode).hasMessageContaining("older than long-term storage");
+    }
+
+    @Test
+    @Tag("long")
+    void adjustsOlderSegmentsToCurrentStreams() throws Exception {
+        Path earlier = restartAndCopyCheckpoints();
+        cluster.writeAndFlush("shop/orders", 100, 200);
+        cluster.expect(0, "stream scale shop/orders --segments 2");
+        cluster.createStream("shop/later");
+        cluster.expect(0, "kvt create shop/prices");
+        loseLogs(SEGMENTS, earlier);
+
+        assertThat(cluster.expect(1, rebuild + " --partition segments-0")).contains("add --partition segments-1");
+        assertThat(cluster.expect(0, rebuild + " --apply --partition " + SEGMENTS))
+                .contains(
+                        "shop/orders/0.#epoch.0: offsets 1590 to 3290 are lost",
+                        "shop/later/0.#epoch.0: its contents are lost");
+        cluster.startNode();
+        assertThat(cluster.expect(1, "read shop/orders")).contains("shop/orders", "1590", "3290");
+        cluster.expect(0, "damage skip --all");
+        cluster.write("shop/orders", 200, 201);
+        assertThat(cluster.expect(0, "read shop/orders"))
+                .contains(events(0, 100), events(200, 201))
+                .doesNotContain("event-150");
+        cluster.expect(0, "kvt put shop/prices tea 3");
+        cluster.writeAndFlush("shop/later", 300, 310);
+        assertThat(cluster.expect(0, "read shop/later")).isEqualTo(events(300, 310));
+        assertThat(cluster.isInChunk("event-150"))
+                .as("chunks newer than the checkpoint are kept")
+                .isTrue();
+    }
+
+    @Test
+    @Tag("long")
+    void adjustsCurrentSegmentsToOlderStreams() throws Exception {
+        Path earlier = restartAndCopyCheckpoints();
+        cluster.write("shop/orders", 100, 200);
+        cluster.expect(0, "stream scale shop/orders --segments 2");
+        cluster.write("shop/orders", 900, 910);
+        cluster.createStream("shop/later");
+        cluster.writeAndFlush("shop/later", 910, 920);
+        loseLogs("streams-0", earlier);
+
+        assertThat(cluster.expect(0, rebuild + " --apply --partition streams-0"))
+                .contains("shop/orders/0.#epoch.0: reopened", "shop/later/0.#epoch.0: 170 bytes are lost");
+        cluster.startNode();
+        cluster.write("shop/orders", 200, 300);
+        cluster.expect(0, "stream scale shop/orders --segments 2");
+        cluster.write("shop/orders", 300, 301);
+        assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 301));
+        cluster.createStream("shop/later");
+        assertThat(cluster.expect(0, "read shop/later")).isEmpty();
+        cluster.expect(0, "verify");
+        assertThat(cluster.isInChunk("event-915")).isTrue();
+    }
+
+    @Test
+    void followsTheRunbook() throws Exception {
+        cluster.expect(0, "reader-group create shop/billing shop/orders");
+        cluster.writeAndFlush("shop/orders", 100, 101);
+        cluster.stopNodes();
+        cluster.startNode("tier2-delay", "1h");
+        cluster.write("shop/orders", 101, 110);
+        cluster.checkpointAndStopNodes();
+        loseZooKeeperAndBookies();
+
+        String page = Files.readString(Path.of("../docs/disaster-recovery.md"));
+        List<MatchResult> commands = Pattern.compile("(?m)^\\$ headrace (.*)\n((?:(?![$`]).*\n)*)")
+                .matcher(page)
+                .results()
+                .toList();
+        assertThat(commands).hasSizeGreaterThan(4);
+        for (MatchResult command : commands) {
+            String output = cluster.run(
+                            command.group(1)
+                                    .replace(
+                                            "file:///srv/shared/tier2",
+                                            cluster.tier2.toUri().toString())
+                                    .replace("m1:2181", cluster.zooKeeper()),
+                            "")
+                    .output();
+            assertThat(output)
+                    .as(command.group(1))
+                    .containsSubsequence(command.group(2).split("…", -1));
+            if (command.group(1).contains("--apply")) {
+                cluster.startNode();
+            }
+        }
+        cluster.write("shop/orders", 110, 120);
+        assertThat(cluster.expect(0, "read shop/orders"))
+                .contains(events(0, 101), events(110, 120))
+                .doesNotContain("event-105");
+        cluster.expect(0, "verify");
+    }
+}
