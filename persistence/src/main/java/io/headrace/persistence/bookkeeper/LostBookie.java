@@ -34,6 +34,10 @@ public final class LostBookie {
     public static int recover(String bookie, LogOptions options) throws InterruptedException {
         Set<BookieId> lost = Set.of(BookieId.parse(bookie));
         try (BookKeeperMetadata metadata = BookKeeperMetadata.connect(options)) {
+            // It may have returned while the ledgers of another bookie were copied.
+            if (metadata.runningBookies().contains(bookie)) {
+                return 0;
+            }
             metadata.declareLost(bookie);
             awaitConfirmations(metadata);
             ClientConfiguration conf = BookKeeperLogStore.configuration(
