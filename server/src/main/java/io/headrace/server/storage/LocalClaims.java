@@ -4,7 +4,6 @@ package io.headrace.server.storage;
 import io.headrace.server.FatalErrors;
 import io.headrace.server.StartException;
 import io.headrace.server.Started;
-import io.headrace.server.settings.Settings;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.StorageException;
@@ -40,9 +39,9 @@ public final class LocalClaims {
                     tokens,
                     checkpoints,
                     () -> "journal",
-                    file -> "the journal in " + data
-                            + " is older than the checkpoints next to it, and using it would delete newer events: restore the whole"
-                            + " data directory from one backup. To accept the loss, create the empty file journal/claim/"
+                    (file, isStorageOlder) -> "the journal in " + data + " is " + (isStorageOlder ? "newer" : "older")
+                            + " than the checkpoints next to it, so events would be lost:"
+                            + " restore the whole data directory from one backup. To accept the loss, create the empty file journal/claim/"
                             + file);
             ChunkStorage guarded = started.add(
                             "checkpoint claim",
@@ -62,10 +61,10 @@ public final class LocalClaims {
                 checkpoints,
                 longTerm,
                 new SyncChunkClient(checkpoints)::identity,
-                file -> "another copy of this data directory uses the long-term storage (--" + Settings.TIER2.name()
-                        + "), or has used it since this one did, and each copy deletes data that the other needs: use that copy"
-                        + " from now on, or start this one with a copy of the storage of the same age. To use this one with the"
-                        + " data that is left for it, stop the other and create the empty file chunks/" + file
+                (file, isStorageOlder) -> (isStorageOlder
+                                ? "the long-term storage (--tier2) is older than this data directory, so it may lack chunks: put the current storage back"
+                                : "another copy of this data directory has used the long-term storage (--tier2) more recently, and this copy would delete its data: use that copy, or restore a storage of the same age")
+                        + ". To accept the loss, stop any other copy and create the empty file chunks/" + file
                         + " in this data directory");
     }
 }

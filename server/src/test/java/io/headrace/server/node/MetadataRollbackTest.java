@@ -56,7 +56,12 @@ final class MetadataRollbackTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"journal, older than the checkpoints", "journal chunks, another copy of this data directory"})
+    @CsvSource({
+        "journal, older than the checkpoints",
+        "chunks, newer than the checkpoints",
+        "tier2, is older than this data directory",
+        "journal chunks, another copy of this data directory"
+    })
     void singleServerRejectsPartiallyRestoredDirectory(String restored, String message) throws Exception {
         Path data = directory.resolve("data");
         TestServer.in(data).close();

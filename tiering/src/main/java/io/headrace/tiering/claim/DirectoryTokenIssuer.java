@@ -5,26 +5,33 @@ import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.SyncChunkClient;
 import java.util.NavigableSet;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 
 /** Records tokens as empty files in a directory that one process uses at a time. */
 public final class DirectoryTokenIssuer implements TokenIssuer {
     private final SyncChunkClient directory;
     private final SyncChunkClient claimed;
     private final Supplier<String> owner;
-    private final UnaryOperator<String> conflictMessage;
+    private final ConflictMessage conflictMessage;
+
+    /** Words a conflict for the operator. */
+    @FunctionalInterface
+    public interface ConflictMessage {
+        /**
+         * Returns the problem and its remedy.
+         *
+         * @param file the missing token, relative to the directory; creating it overrides the conflict
+         * @param isStorageOlder whether the storage, rather than the directory, appears to be the older copy
+         */
+        String describe(String file, boolean isStorageOlder);
+    }
 
     /**
      * Creates an issuer without accessing either storage.
      *
      * @param directory is backed up and restored together with the metadata
-     * @param conflictMessage receives the name of the missing token file, relative to {@code directory}
      */
     public DirectoryTokenIssuer(
-            ChunkStorage directory,
-            ChunkStorage claimed,
-            Supplier<String> owner,
-            UnaryOperator<String> conflictMessage) {
+            ChunkStorage directory, ChunkStorage claimed, Supplier<String> owner, ConflictMessage conflictMessage) {
         this.directory = new SyncChunkClient(directory);
         this.claimed = new SyncChunkClient(claimed);
         this.owner = owner;
@@ -62,7 +69,10 @@ public final class DirectoryTokenIssuer implements TokenIssuer {
 
     @Override
     public String describeConflict(ClaimToken token) {
-        return conflictMessage.apply(file(token));
+        NavigableSet<ClaimToken> issued = issued();
+        return conflictMessage.describe(
+                file(token),
+                !issued.isEmpty() && token.generation() < issued.first().generation());
     }
 
     private NavigableSet<ClaimToken> issued() {
