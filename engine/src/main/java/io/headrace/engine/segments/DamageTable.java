@@ -76,6 +76,10 @@ public final class DamageTable {
         return range;
     }
 
+    boolean affects(long segment) {
+        return !overlapping(segment, 0, Long.MAX_VALUE).isEmpty();
+    }
+
     /** Clears any damage between two offsets, which have been read successfully. */
     public void verified(long segment, long from, long to, Turn<SegmentCommand, SegmentReply> turn) {
         if (!overlapping(segment, from, to).isEmpty()) {

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.codecs.name.Names;
+import io.headrace.codecs.name.SegmentName;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
@@ -146,6 +148,11 @@ public final class SegmentsRepair {
             state.repair(new SegmentRecord.Truncate(segment.id, nowMillis, expected.startOffset()));
         }
         markLost(segment, knownLength, segment.length, "written after the last checkpoint");
+        if (isMarkSegment(segment) && state.damage().affects(segment.id)) {
+            // Watermark readers cannot skip a gap, but they do continue after a truncation.
+            state.repair(new SegmentRecord.Truncate(segment.id, nowMillis, segment.length));
+            findings.accept(segment.name, "truncated: readers continue with the next watermark");
+        }
         if (expected.sealing() == ExpectedSegment.Sealing.SEALED && !segment.sealed) {
             state.repair(new SegmentRecord.Seal(segment.id, nowMillis));
         } else if (expected.sealing() == ExpectedSegment.Sealing.OPEN && segment.sealed && mayReopen) {
@@ -154,6 +161,12 @@ public final class SegmentsRepair {
             findings.accept(segment.name, "reopened: stream metadata does not know that it was sealed");
         }
         state.trimAll();
+    }
+
+    private static boolean isMarkSegment(Segment segment) {
+        return SegmentName.parse(segment.name)
+                .filter(name -> Names.isMarkStream(name.stream()))
+                .isPresent();
     }
 
     private Segment create(SegmentCommand command) {

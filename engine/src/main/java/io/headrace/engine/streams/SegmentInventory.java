@@ -8,6 +8,7 @@ import io.headrace.engine.streams.api.SegmentRange;
 import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.epochs.Epoch;
+import io.headrace.engine.streams.epochs.WatermarkEntry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -30,16 +31,22 @@ public final class SegmentInventory {
     /** Names of all segments of tables and open transactions. */
     private final Set<String> otherSegments = new HashSet<>();
 
+    /** Keyed by the name of the mark stream. */
+    private final Map<StreamName, Row.MarkRow> marks = new HashMap<>();
+
     SegmentInventory(State state) {
         this.state = state;
         for (ScopeData scope : state.scopes.values()) {
             scope.tables.values().forEach(table -> KeyValueTables.creations(table)
                     .forEach(create -> otherSegments.add(create.segment())));
-            scope.streams.values().forEach(this::addTransactions);
+            scope.streams.values().forEach(this::index);
         }
     }
 
-    private void addTransactions(StreamData stream) {
+    private void index(StreamData stream) {
+        if (stream.mark != null) {
+            marks.put(stream.name().mark(), stream.mark);
+        }
         for (Row.TransactionRow transaction : stream.transactions.values()) {
             for (SegmentRange segment : stream.graph.epoch(transaction.epoch()).segments()) {
                 otherSegments.add(SegmentNames.transactionSegment(
@@ -149,7 +156,16 @@ public final class SegmentInventory {
                 }
             });
         }
+        Row.MarkRow mark = marks.get(stream.name());
+        if (mark != null) {
+            lengths.merge(mark.segmentId(), endOfWatermarks(mark), Math::max);
+        }
         return lengths;
+    }
+
+    private static long endOfWatermarks(Row.MarkRow mark) {
+        Row.Emitted newest = mark.written() ? mark.next() : mark.last();
+        return newest == null || newest.offset() < 0 ? 0 : newest.offset() + WatermarkEntry.length(newest.watermark());
     }
 
     private static Set<Long> ids(Epoch epoch) {
