@@ -463,6 +463,7 @@ public final class SegmentsState {
     /** Appends the whole of a chunk to a segment. */
     void extend(Segment segment, Chunk chunk) {
         segment.extentsToAdd().addInChunk(segment.length, chunk.number, 0);
+        segment.times.add(segment.length, segment.lastModifiedMillis);
         segment.length += chunk.length;
         bytes += chunk.length;
         hot.change(segment);

@@ -69,4 +69,10 @@ final class SegmentsRepairTest {
                 .isEqualTo(50);
         assertThat(machine.state().damage().all()).isEmpty();
     }
+
+    @Test
+    void knowsATimeForLostBytesOfAnEmptySegment() {
+        Segment segment = reconcile(NAME, Sealing.SEALED, 0, 15, false);
+        assertThat(segment.times.millisOf(0)).isEqualTo(segment.lastModifiedMillis);
+    }
 }
