@@ -26,6 +26,7 @@ final class Ledgers {
     private static final Logger LOG = LoggerFactory.getLogger(Ledgers.class);
     private static final byte[] NO_PASSWORD = {};
     private static final String APPLICATION = "application";
+    private static final String PARTITION = "partition";
     private static final String PURPOSE = "purpose";
     private static final byte[] HEADRACE = utf8("headrace");
 
@@ -70,7 +71,7 @@ final class Ledgers {
     /** Creates a ledger for the log of a partition. Its metadata tells operators what it is for. */
     void create(String partition, Loop loop, Callback<LedgerHandle> created) {
         Map<String, byte[]> properties =
-                Map.of(APPLICATION, HEADRACE, "partition", utf8(partition), PURPOSE, utf8("log"));
+                Map.of(APPLICATION, HEADRACE, PARTITION, utf8(partition), PURPOSE, utf8("log"));
         run(
                 loop,
                 created,
@@ -91,6 +92,11 @@ final class Ledgers {
         Map<String, byte[]> properties = ledger.getCustomMetadata();
         return Arrays.equals(properties.get(APPLICATION), HEADRACE)
                 && Arrays.equals(properties.get(PURPOSE), utf8("log"));
+    }
+
+    /** The partition of a ledger for which {@link #isOfLog} holds. */
+    static String partitionOf(LedgerMetadata ledger) {
+        return new String(ledger.getCustomMetadata().getOrDefault(PARTITION, new byte[0]), StandardCharsets.UTF_8);
     }
 
     /**

@@ -87,7 +87,8 @@ public record ReplicationReport(
         return report;
     }
 
-    private static List<Long> neededLedgers(BookKeeperMetadata metadata, String partition)
+    /** The ids of the ledgers that a log needs, oldest first; none if its descriptor cannot be read. */
+    static List<Long> neededLedgers(BookKeeperMetadata metadata, String partition)
             throws KeeperException, InterruptedException {
         LogDescriptor descriptor;
         try {

@@ -56,8 +56,7 @@ public record Problem(Kind kind, String subject, String message) {
                 true,
                 1,
                 "Ledgers of a partition have no usable replica",
-                "start the missing bookies; if their disks are lost, run headrace cluster recover, and if that"
-                        + " fails, see headrace cluster rebuild --help"),
+                "start the missing bookies, even with empty disks; only if the partition then cannot be opened or read, see headrace cluster rebuild --help"),
 
         // Long-term storage
         DATA_DAMAGED(

@@ -171,7 +171,8 @@ final class CommandSpecs {
                 .type(boolean.class)
                 .description("Changes nothing; exits with 1 unless all replicas exist and are verified.")
                 .build());
-        for (CommandSpec command : List.of(status, drain, weigh, rebalance, recover)) {
+        CommandSpec prune = command("prune", "Deletes the ledgers that a rebuild of partitions has abandoned.");
+        for (CommandSpec command : List.of(status, drain, weigh, rebalance, recover, prune)) {
             command.addOption(ofCluster(Settings.ZOOKEEPER, "The cluster's ZooKeeper"))
                     .addOption(ofCluster(
                             Settings.CLUSTER_CERTIFICATE,
@@ -192,7 +193,8 @@ final class CommandSpecs {
                 .addSubcommand("drain", drain)
                 .addSubcommand("weigh", weigh)
                 .addSubcommand("rebalance", rebalance)
-                .addSubcommand("recover", recover);
+                .addSubcommand("recover", recover)
+                .addSubcommand("prune", prune);
     }
 
     private static OptionSpec ofCluster(Setting<?> setting, String about) {

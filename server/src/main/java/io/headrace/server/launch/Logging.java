@@ -30,6 +30,13 @@ final class Logging {
         LogManager.getLogManager().reset();
     }
 
+    /** For commands that expect storage failures and report them in their own output. */
+    static void silenceStorage() {
+        if (LoggerFactory.getLogger(STORAGE) instanceof Logger storage) {
+            storage.detachAndStopAllAppenders();
+        }
+    }
+
     static void level(Settings.LogLevel level) {
         if (LoggerFactory.getLogger(OURS) instanceof Logger ours
                 && LoggerFactory.getLogger(STORAGE) instanceof Logger storage) {

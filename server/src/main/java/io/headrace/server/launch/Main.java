@@ -2,6 +2,7 @@
 package io.headrace.server.launch;
 
 import io.headrace.engine.log.LogException;
+import io.headrace.persistence.bookkeeper.AbandonedLedgers;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.persistence.tls.ProcessCertificate;
@@ -321,6 +322,9 @@ public final class Main {
                         : commands.recover(bookie, logs);
                 return isReplicated ? 0 : FAILED;
             }
+            case "prune" ->
+                out.println("abandoned ledgers deleted: "
+                        + AbandonedLedgers.delete(LogOptions.of(zooKeeper).withCertificate(certificate)));
             case "drain" -> commands.weigh(command.matchedPositionalValue(0, ""), 0);
             default -> {
                 int weight = command.matchedPositionalValue(1, -1);

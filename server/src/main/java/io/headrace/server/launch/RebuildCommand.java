@@ -50,6 +50,7 @@ final class RebuildCommand {
     }
 
     static void run(ParseResult command, Settings settings, PrintStream out) throws InterruptedException {
+        Logging.silenceStorage();
         new ClusterRebuild(
                         settings,
                         new TreeSet<>(command.matchedOptionValue(PARTITION, List.<String>of())),

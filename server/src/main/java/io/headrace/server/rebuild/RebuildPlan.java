@@ -27,6 +27,7 @@ import java.io.PrintStream;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -131,11 +132,15 @@ final class RebuildPlan implements AutoCloseable {
                 (segment, finding) -> out.println("  " + segment + ": " + finding));
         String directory = repair.attachStorage(name, storage.identity(), new SecureRandom().nextLong());
         Set<String> stored = isRebuilt ? storage.list(directory) : Set.of();
+        Set<String> unreferenced = new HashSet<>(stored);
         for (long next = partition.call(() -> repair.nextSegment(0)); next != 0; ) {
             long id = next;
             partition.run(() -> repair.setAsideIf(id, segment -> isOrphan(segment, isRebuilt)));
             if (isRebuilt) {
-                partition.run(() -> repair.discardLog(id, stored::contains));
+                partition.run(() -> repair.discardLog(id, chunk -> {
+                    unreferenced.remove(chunk);
+                    return stored.contains(chunk);
+                }));
             }
             next = partition.call(() -> repair.nextSegment(id));
         }
@@ -146,6 +151,11 @@ final class RebuildPlan implements AutoCloseable {
                     partition.run(() -> repair.reconcile(expected, metadataRebuilt));
                 }
             });
+        }
+        if (!unreferenced.isEmpty()) {
+            out.printf(
+                    "  chunks in %s that the checkpoint does not use, and that may hold later events: %d%n",
+                    directory, unreferenced.size());
         }
         out.printf(
                 "  segments: %d, size: %s%s%n",

@@ -49,7 +49,7 @@ public record NodeFile(String cluster, String node) {
                             + ", and the ZooKeeper at "
                             + settings.get(Settings.ZOOKEEPER).orElse("") + " has cluster " + cluster
                             + ": correct --" + Settings.ZOOKEEPER.name() + ", or use another directory"
-                            + ". If ZooKeeper has lost its data, see headrace cluster rebuild --help");
+                            + ". If ZooKeeper has lost its data, or a rebuild was interrupted, see headrace cluster rebuild --help");
         }
         if (!wanted.orElse(found.node).equals(found.node)) {
             throw new StartException("the data directory " + directory + " belongs to node " + found.node + ", not "

@@ -122,7 +122,8 @@ final class ClusterRebuildTest {
         assertThat(cluster.expect(0, rebuild + " --apply --partition " + SEGMENTS))
                 .contains(
                         "shop/orders/0.#epoch.0: offsets 1590 to 3290 are lost",
-                        "shop/later/0.#epoch.0: its contents are lost");
+                        "shop/later/0.#epoch.0: its contents are lost",
+                        "may hold later events");
         cluster.startNode();
         assertThat(cluster.expect(1, "read shop/orders")).contains("shop/orders", "1590", "3290");
         cluster.expect(0, "damage skip --all");
@@ -153,6 +154,9 @@ final class ClusterRebuildTest {
                 .contains("shop/orders/0.#epoch.0: reopened", "shop/later/0.#epoch.0: 170 bytes are lost");
         cluster.startNode();
         cluster.write("shop/orders", 200, 300);
+        assertThat(cluster.expect(0, "cluster prune")).containsPattern("deleted: [1-9]");
+        cluster.stopNodes();
+        cluster.startNode();
         cluster.expect(0, "stream scale shop/orders --segments 2");
         cluster.write("shop/orders", 300, 301);
         assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 301));
