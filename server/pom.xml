@@ -129,14 +129,14 @@
         </plugins>
       </build>
     </profile>
-    <!-- Two hundred kills of a server, with a report in target/kills.md (-Dit.test=KilledServerIT), and faults in a cluster for
-         half an hour, with a report in target/faults.md:
+    <!-- Two hundred kills of a server, with a report in target/kills.md (-Dit.test=KilledServerIT), and a hundred faults in a
+         cluster (see benchmarks/FAULTS.md), with a report in target/faults.md:
          mvn verify -Pfaults -pl server -am -Dtest=None -Dit.test='ClusterIT#manyFaults' -Dsurefire.failIfNoSpecifiedTests=false
-         -Dfailsafe.failIfNoSpecifiedTests=false [-Dheadrace.faults.minutes=N] [-Dheadrace.faults.seed=N] -->
+         -Dfailsafe.failIfNoSpecifiedTests=false [-Dheadrace.faults.count=N] [-Dheadrace.faults.seed=N] -->
     <profile>
       <id>faults</id>
       <properties>
-        <headrace.faults.minutes>30</headrace.faults.minutes>
+        <headrace.faults.count>100</headrace.faults.count>
         <headrace.kills>200</headrace.kills>
       </properties>
       <build>
@@ -146,7 +146,7 @@
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
               <systemPropertyVariables>
-                <headrace.faults.minutes>${headrace.faults.minutes}</headrace.faults.minutes>
+                <headrace.faults.count>${headrace.faults.count}</headrace.faults.count>
                 <headrace.kills>${headrace.kills}</headrace.kills>
               </systemPropertyVariables>
             </configuration>

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A file system of a given size, in memory or in a file. Mounting takes root; without, the test is skipped. */
-final class SmallDisk implements AutoCloseable {
+public final class SmallDisk implements AutoCloseable {
     private static final int MIB = 1 << 20;
 
     private final Path path;
@@ -25,7 +25,7 @@ final class SmallDisk implements AutoCloseable {
         this.image = image;
     }
 
-    static SmallDisk mount(Path path, int mebibytes) throws IOException {
+    public static SmallDisk mount(Path path, int mebibytes) throws IOException {
         Files.createDirectories(path);
         assumeTrue(
                 run("mount", "-t", "tmpfs", "-o", "size=" + mebibytes + "m", "tmpfs", path.toString()),
@@ -76,11 +76,11 @@ final class SmallDisk implements AutoCloseable {
         run("fsfreeze", "--unfreeze", path.toString());
     }
 
-    Path path() {
+    public Path path() {
         return path;
     }
 
-    void resize(int mebibytes) throws IOException {
+    public void resize(int mebibytes) throws IOException {
         if (!run("mount", "-o", "remount,size=" + mebibytes + "m", path.toString())) {
             throw new IOException("cannot resize " + path);
         }
@@ -102,7 +102,7 @@ final class SmallDisk implements AutoCloseable {
     }
 
     /** Fills the disk with one file. */
-    void fill(Path file) throws IOException {
+    public void fill(Path file) throws IOException {
         try (OutputStream out = Files.newOutputStream(file)) {
             while (true) {
                 out.write(new byte[MIB]);

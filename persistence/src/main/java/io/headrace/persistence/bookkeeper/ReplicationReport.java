@@ -56,7 +56,8 @@ public record ReplicationReport(
         }
     }
 
-    static ReplicationReport read(BookKeeperMetadata metadata)
+    /** Reads the report over an existing connection. Blocks. */
+    public static ReplicationReport read(BookKeeperMetadata metadata)
             throws IOException, KeeperException, InterruptedException {
         Set<String> running = metadata.runningBookies();
         ReplicationReport report = new ReplicationReport(

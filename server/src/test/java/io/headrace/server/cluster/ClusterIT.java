@@ -4,16 +4,17 @@ package io.headrace.server.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
+import io.headrace.server.cluster.FaultType.Layer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
-import java.util.Collections;
+import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -26,11 +27,10 @@ import org.slf4j.LoggerFactory;
 final class ClusterIT {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterIT.class);
 
-    /** How long {@link #manyFaults} goes on; without it that is left out. */
-    private static final String MINUTES = "headrace.faults.minutes";
+    /** Prefix of the system properties of {@link #manyFaults}, which benchmarks/FAULTS.md lists. */
+    private static final String PROPERTIES = "headrace.faults.";
 
-    private static final String SEED = "headrace.faults.seed";
-    private static final Path REPORT = Path.of("target", "faults.md");
+    private static final Path REPORT = Path.of(property("report", "target/faults.md"));
 
     /** The line of a node that lives and has nothing. */
     private static final Pattern DRAINED = Pattern.compile("(?m)^node-0 +\\S+ +drain +\\S+ *$");
@@ -45,7 +45,7 @@ final class ClusterIT {
         try (TestCluster cluster = TestCluster.start(temporary);
                 HeadraceClient writing = cluster.connect();
                 HeadraceClient looking = cluster.connect();
-                Traffic traffic = new Traffic(writing, looking)) {
+                Traffic traffic = new Traffic(writing, looking, List.of(), 1)) {
             traffic.start();
             traffic.awaitProgress();
             FaultRun run = new FaultRun(cluster, traffic, LOG::info);
@@ -73,36 +73,64 @@ final class ClusterIT {
         }
     }
 
-    /** Faults in any order for as long as one likes; the report stays. */
     @Test
-    @EnabledIfSystemProperty(named = MINUTES, matches = "[1-9][0-9]*")
+    @Tag("long")
+    @Timeout(1_200)
+    void keepsAcknowledgedEventsThroughStorageFaultsOnHdfs() throws Exception {
+        FaultPlan plan =
+                FaultPlan.parse("corrupt-chunk,wiped-bookie-before-failover,rolled-back-bookie+hdfs-safe-mode");
+        try (TestCluster cluster = start(plan, "2/2/2", SharedStorage.Type.HDFS_EC);
+                FaultCampaign campaign = new FaultCampaign(cluster, "", LOG::info)) {
+            campaign.run(plan, new Random(1), Duration.ofHours(1));
+        }
+    }
+
+    /** A campaign of any length, outside the regular build. */
+    @Test
+    @EnabledIfSystemProperty(named = PROPERTIES + "count", matches = "[1-9][0-9]*")
     void manyFaults() throws Exception {
-        long seed = Long.getLong(SEED, System.nanoTime());
-        Files.writeString(
-                REPORT, "# Faults, seed " + seed + "\n\n| what | seconds | longest pauses, in ms |\n|---|---|---|\n");
-        long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(Integer.getInteger(MINUTES));
+        long seed = Long.getLong(PROPERTIES + "seed", System.nanoTime());
+        String quorums = property("quorums", "2/2/2");
+        String storageName = property("storage", "hdfs");
+        var storage =
+                SharedStorage.Type.valueOf(storageName.toUpperCase(Locale.ROOT).replace('-', '_'));
         Random random = new Random(seed);
-        try (TestCluster cluster = TestCluster.start(temporary);
-                HeadraceClient writing = cluster.connect();
-                HeadraceClient looking = cluster.connect();
-                Traffic traffic = new Traffic(writing, looking)) {
-            traffic.start();
-            traffic.awaitProgress();
-            FaultRun run = new FaultRun(cluster, traffic, ClusterIT::report);
-            while (System.nanoTime() < end) {
-                List<Fault> faults = new ArrayList<>(List.of(Fault.values()));
-                Collections.shuffle(faults, random);
-                for (Fault fault : faults) {
-                    run.befall(fault, new Party(fault.kind, random.nextInt(Party.OF_A_KIND)));
-                }
-                run.restartAllNodes();
-            }
-            traffic.check();
-            report("\nEverything added up: " + traffic.totals() + ".");
+        FaultPlan plan = plan(random, storage);
+        Files.writeString(REPORT, "### Seed " + seed + ", " + quorums + ", " + storageName + "\n\n");
+        try (TestCluster cluster = start(plan, quorums, storage);
+                FaultCampaign campaign = new FaultCampaign(cluster, property("pravega", ""), ClusterIT::report)) {
+            campaign.run(plan, random, Duration.ofMinutes(Integer.getInteger(PROPERTIES + "limit", 24 * 60)));
+            campaign.exceedReplicationFactor();
         } catch (Exception | AssertionError e) {
-            report("\nFailed: " + e);
+            report("\nFailed: " + e + "\n\nLogs: " + temporary);
             throw e;
         }
+    }
+
+    private static FaultPlan plan(Random random, SharedStorage.Type storage) {
+        String rounds = property("plan", "");
+        if (!rounds.isEmpty()) {
+            return FaultPlan.parse(rounds);
+        }
+        return FaultPlan.random(
+                random,
+                Integer.getInteger(PROPERTIES + "count"),
+                fault -> fault.name().matches(property("only", ".*"))
+                        && (storage != SharedStorage.Type.FILES || fault.layer() != Layer.HDFS));
+    }
+
+    private TestCluster start(FaultPlan plan, String quorums, SharedStorage.Type storage) throws Exception {
+        ClusterSetup setup = new ClusterSetup(
+                quorums,
+                storage,
+                plan.count(name -> name.startsWith(DiskFaults.FULL)) > 0,
+                List.of("--tier2-delay", "5s", "--session-timeout", property("session-timeout", "5s")),
+                List.of("--bookie-timeout", property("bookie-timeout", "6s")));
+        return TestCluster.start(temporary, Network.ofLinks(), setup, Party.OF_A_KIND);
+    }
+
+    private static String property(String name, String byDefault) {
+        return System.getProperty(PROPERTIES + name, byDefault);
     }
 
     private static void report(String line) {

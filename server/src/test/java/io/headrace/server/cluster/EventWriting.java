@@ -3,14 +3,15 @@ package io.headrace.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.client.Event;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.WriterOptions;
+import io.headrace.server.cluster.EventClient.ReadResult;
+import io.reactivex.rxjava3.core.Completable;
+import io.reactivex.rxjava3.core.Flowable;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -40,22 +41,28 @@ final class EventWriting extends Workload {
 
     private void write() throws InterruptedException {
         EventWriter<String> writer = client.writer(stream, Serializers.utf8(), options);
-        Semaphore room = new Semaphore(IN_FLIGHT);
+        Semaphore room = new Semaphore(scaled(IN_FLIGHT));
         while (!isStopped()) {
             for (int i = 0; i < KEYS; i++) {
                 room.acquire();
-                int number = written.getAndIncrement();
-                var unused = writer.write("key" + number % KEYS, number % KEYS + ":" + number / KEYS)
-                        .subscribe(
-                                done -> {
-                                    succeeded();
-                                    room.release();
-                                },
-                                this::broken);
+                var unused = writeNext(writer).subscribe(room::release, this::broken);
             }
-            pause(10);
+            throttle(10);
         }
-        room.acquire(IN_FLIGHT);
+        room.acquire(scaled(IN_FLIGHT));
+    }
+
+    private Completable writeNext(EventWriter<String> writer) {
+        int number = written.getAndIncrement();
+        return writer.write("key" + number % KEYS, number % KEYS + ":" + number / KEYS)
+                .ignoreElement()
+                .doOnComplete(this::succeeded);
+    }
+
+    /** After the workload has ended, adds events that are at first only in the log. */
+    void writeOnePerKey() {
+        EventWriter<String> writer = client.writer(stream, Serializers.utf8(), options);
+        Flowable.range(0, KEYS).flatMapCompletable(key -> writeNext(writer)).blockingAwait();
     }
 
     /** How many there are; grows until this has ended. */
@@ -65,19 +72,22 @@ final class EventWriting extends Workload {
 
     @Override
     void check() {
-        Order order = new Order();
-        read(client, stream).forEach(order::next);
-        assertThat(order.count()).isEqualTo(written.get()).isEqualTo((int) successes());
+        assertThat(assertCompleteOrFailed(client))
+                .as("error reading %s", stream)
+                .isEmpty();
     }
 
-    static List<String> read(HeadraceClient client, StreamName stream) {
-        return client.administration()
-                .tail(stream)
-                .flatMapPublisher(tail ->
-                        client.reader(stream, Serializers.utf8()).until(tail).events())
-                .map(Event::value)
-                .toList()
-                .blockingGet();
+    /** Reads the stream, which must be in key order, and complete unless the read fails. Returns the error, or an empty string. */
+    String assertCompleteOrFailed(HeadraceClient reader) {
+        ReadResult result = ReadResult.of(reader, stream);
+        result.events().forEach(new Order()::next);
+        if (result.error().isEmpty()) {
+            assertThat(result.events().size())
+                    .as("events in %s", stream)
+                    .isEqualTo(written.get())
+                    .isEqualTo((int) successes());
+        }
+        return result.error();
     }
 
     /** The numbers of each key come one after the other. */

@@ -1,8 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.headrace.server.cluster.Party.Kind;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
@@ -37,7 +35,7 @@ final class FaultRun {
             report.accept(line(what, begun, e.toString()));
             throw e;
         }
-        assertAllRun();
+        cluster.assertAllRunning();
     }
 
     /** Each node is stopped and started once, so that all of them are new and nobody has noticed. */
@@ -56,12 +54,5 @@ final class FaultRun {
 
     private static String line(String what, long begun, String outcome) {
         return "| " + what + " | " + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begun) + " | " + outcome + " |";
-    }
-
-    /** Nobody ends for a fault of another. */
-    private void assertAllRun() {
-        Party.all().forEach(party -> assertThat(cluster.process(party).isAlive())
-                .as("%s runs", party)
-                .isTrue());
     }
 }

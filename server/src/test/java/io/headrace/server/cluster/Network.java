@@ -60,8 +60,8 @@ final class Network implements AutoCloseable {
     }
 
     /** Writes the file that tells a process where the others are. */
-    Path hosts(Party of, Path directory) throws IOException {
-        String lines = Party.all()
+    Path hosts(Party of, List<Party> all, Path directory) throws IOException {
+        String lines = all.stream()
                 .map(other -> address(of, other) + " " + other.host() + "\n")
                 .collect(Collectors.joining("", "127.0.0.1 localhost\n", ""));
         return Files.writeString(directory.resolve("hosts-of-" + of), lines);

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 /** One process of a cluster. */
 record Party(Kind kind, int number) {
-    /** Processes of each kind. */
+    /** Processes of each kind; there may be more bookies. */
     static final int OF_A_KIND = 3;
 
     enum Kind {
@@ -32,10 +32,6 @@ record Party(Kind kind, int number) {
         return IntStream.range(0, OF_A_KIND).mapToObj(number -> new Party(kind, number));
     }
 
-    static Stream<Party> all() {
-        return Stream.of(Kind.values()).flatMap(Party::all);
-    }
-
     /** The name by which others find it. */
     String host() {
         return kind.name().toLowerCase(Locale.ROOT) + "-" + number;
@@ -46,8 +42,8 @@ record Party(Kind kind, int number) {
         int before =
                 switch (kind) {
                     case ZOOKEEPER -> 0;
-                    case BOOKIE -> OF_A_KIND;
-                    case NODE -> 2 * OF_A_KIND;
+                    case NODE -> OF_A_KIND;
+                    case BOOKIE -> 2 * OF_A_KIND;
                 };
         return before + number;
     }

@@ -122,7 +122,7 @@ final class TableUse extends Workload {
                             : Long.toString(values.incrementAndGet());
                     swap(key, last, to);
                 }
-                pause(5);
+                throttle(5);
             }
         }
 

@@ -6,9 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceClient;
+import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
+import io.headrace.persistence.bookkeeper.LogOptions;
+import io.headrace.persistence.bookkeeper.ReplicationReport;
+import io.headrace.server.DirectoryTrees;
 import io.headrace.server.ServerProcess;
+import io.headrace.server.SmallDisk;
 import io.headrace.server.cluster.Link.Line;
 import io.headrace.server.cluster.Party.Kind;
+import io.headrace.server.cluster.Workload.Work;
 import io.headrace.testkit.net.TestPorts;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
@@ -19,18 +25,24 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.zookeeper.KeeperException;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster of processes on this machine: three servers of ZooKeeper, three bookies, three nodes. */
+/** A cluster of processes on this machine: three servers of ZooKeeper, three nodes, bookies, and optionally HDFS. */
 final class TestCluster implements AutoCloseable {
     private static final List<String> PORT_OPTIONS =
             List.of("--controller-port", "--store-port", "--http-port", "--bus-port");
@@ -38,7 +50,10 @@ final class TestCluster implements AutoCloseable {
     private static final List<String> SHORT_SESSIONS = List.of("--session-timeout", "4s");
 
     private static final int CONTROLLER = 0;
-    private static final int BUS = 3;
+    private static final int HTTP = 2;
+
+    static final int DISK_MIB = 1_024;
+    private static final long REPLICATION_POLL_MILLIS = 1_000;
 
     private static final int CONNECT_MILLIS = 6_000;
 
@@ -47,16 +62,22 @@ final class TestCluster implements AutoCloseable {
 
     private final Path directory;
     private final Network network;
-    private final List<String> settingsOfNodes;
+    private final ClusterSetup setup;
+    private final SharedStorage storage;
+    private final HealthProbe health;
+    private final Map<Party, SmallDisk> disks = new HashMap<>();
     private final Map<Party, List<Integer>> portsOf;
     private @Nullable ClusterAdmin admin;
+    private @Nullable BookKeeperMetadata ledgers;
     private final Map<Party, ServerProcess> processes = new TreeMap<>((one, other) -> one.index() - other.index());
 
-    private TestCluster(Path directory, Network network, List<String> settingsOfNodes) {
+    private TestCluster(Path directory, Network network, ClusterSetup setup) throws Exception {
         this.directory = directory;
         this.network = network;
-        this.settingsOfNodes = settingsOfNodes;
-        portsOf = Party.all().collect(Collectors.toMap(party -> party, party -> ports(party.kind())));
+        this.setup = setup;
+        portsOf = setup.parties().stream().collect(Collectors.toMap(party -> party, party -> ports(party.kind())));
+        health = new HealthProbe(gateways());
+        storage = SharedStorage.start(setup.storage(), directory);
     }
 
     private List<Integer> ports(Kind kind) {
@@ -86,11 +107,24 @@ final class TestCluster implements AutoCloseable {
      */
     static TestCluster start(Path directory, Network network, List<String> settingsOfNodes, int nodes)
             throws Exception {
-        TestCluster cluster = new TestCluster(directory, network, settingsOfNodes);
+        return start(
+                directory,
+                network,
+                new ClusterSetup("2/2/2", SharedStorage.Type.FILES, false, settingsOfNodes, List.of()),
+                nodes);
+    }
+
+    static TestCluster start(Path directory, Network network, ClusterSetup setup, int nodes) throws Exception {
+        TestCluster cluster = new TestCluster(directory, network, setup);
         try {
+            if (setup.smallDisks()) {
+                for (Party party : setup.parties()) {
+                    cluster.disks.put(party, SmallDisk.mount(directory.resolve(party.host()), DISK_MIB));
+                }
+            }
             cluster.openLinks();
             cluster.startAll(Party.all(Kind.ZOOKEEPER).toList());
-            cluster.startAll(Party.all(Kind.BOOKIE).toList());
+            cluster.startAll(cluster.parties(Kind.BOOKIE));
             cluster.startAll(Party.all(Kind.NODE).limit(nodes).toList());
             return cluster;
         } catch (Exception | AssertionError e) {
@@ -100,8 +134,8 @@ final class TestCluster implements AutoCloseable {
     }
 
     private void openLinks() throws Exception {
-        for (Party to : Party.all().toList()) {
-            for (Party from : Party.all().toList()) {
+        for (Party to : setup.parties()) {
+            for (Party from : setup.parties()) {
                 switch (to.kind()) {
                     case ZOOKEEPER -> {
                         if (from.kind() == Kind.ZOOKEEPER) {
@@ -112,13 +146,16 @@ final class TestCluster implements AutoCloseable {
                         }
                     }
                     case BOOKIE -> {
-                        if (from.kind() == Kind.NODE) {
+                        if (from.kind() != Kind.ZOOKEEPER) {
                             network.open(from, to, Line.BOOKIE, port(to, 0));
                         }
                     }
                     case NODE -> {
                         if (from.kind() == Kind.NODE) {
-                            network.open(from, to, Line.BUS, port(to, BUS));
+                            // A gateway is also a client of the other nodes.
+                            for (int i = 0; i < PORT_OPTIONS.size(); i++) {
+                                network.open(from, to, Line.BUS, port(to, i));
+                            }
                         }
                     }
                 }
@@ -133,6 +170,96 @@ final class TestCluster implements AutoCloseable {
         for (Party party : parties) {
             awaitServing(party);
         }
+    }
+
+    List<Party> parties(Kind kind) {
+        return setup.parties().stream().filter(party -> party.kind() == kind).toList();
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    Path dataDirectory(Party party) {
+        return directory.resolve(party.host()).resolve("data");
+    }
+
+    SmallDisk disk(Party party) {
+        return Objects.requireNonNull(disks.get(party), "the cluster has no small disks");
+    }
+
+    SharedStorage storage() {
+        return storage;
+    }
+
+    HealthProbe health() {
+        return health;
+    }
+
+    /** Kills processes, and starts them again with empty directories. */
+    void crashAndWipe(List<Party> victims) throws Exception {
+        victims.forEach(victim -> process(victim).kill());
+        for (Party victim : victims) {
+            DirectoryTrees.delete(dataDirectory(victim));
+        }
+        startAll(victims);
+    }
+
+    /** Suspends all nodes during an action and until their sessions expire. Every partition is then recovered, with empty caches. */
+    void failOverAfter(Work action) throws Exception {
+        for (Party node : parties(Kind.NODE)) {
+            process(node).signal("STOP");
+        }
+        action.run();
+        awaitView("all sessions have expired", view -> view.nodes().isEmpty());
+        List<Party> survivors = parties(Kind.NODE).stream()
+                .filter(node -> process(node).isAlive())
+                .toList();
+        for (Party node : survivors) {
+            process(node).signal("CONT");
+        }
+        for (Party node : survivors) {
+            awaitServing(node);
+        }
+    }
+
+    /** Waits until all bookies are writable, all ledgers have their replicas, and no node reports a problem. */
+    void awaitHealed() throws InterruptedException {
+        awaitReplication(report -> {
+            assertAllRunning();
+            return report.isHealthy() && areAllWritable(report);
+        });
+        health.awaitHealthy();
+    }
+
+    boolean areAllWritable(ReplicationReport report) {
+        return report.writable().size() == parties(Kind.BOOKIE).size();
+    }
+
+    void awaitReplication(Predicate<ReplicationReport> expected) {
+        AtomicReference<Object> last = new AtomicReference<>();
+        eventually(last, () -> {
+            try {
+                if (ledgers == null) {
+                    ledgers = BookKeeperMetadata.connect(LogOptions.of(zooKeeper()));
+                }
+                ReplicationReport report = ReplicationReport.read(ledgers);
+                last.set(report);
+                if (expected.test(report)) {
+                    return true;
+                }
+            } catch (IOException | KeeperException e) {
+                last.set(e);
+            }
+            TimeUnit.MILLISECONDS.sleep(REPLICATION_POLL_MILLIS);
+            return false;
+        });
+    }
+
+    /** No process may exit because of a fault in another. */
+    void assertAllRunning() {
+        processes.forEach((party, process) ->
+                assertThat(process.isAlive()).as("%s is running", party).isTrue());
     }
 
     Network network() {
@@ -158,11 +285,14 @@ final class TestCluster implements AutoCloseable {
         List<String> arguments =
                 switch (party.kind()) {
                     case ZOOKEEPER -> zooKeeper(party);
-                    case BOOKIE -> bookie(party);
+                    case BOOKIE ->
+                        Stream.concat(bookie(party).stream(), setup.bookieOptions().stream())
+                                .toList();
                     case NODE -> node(party);
                 };
-        String options = JAVA_OPTIONS + network.hosts(party, directory);
-        processes.put(party, ServerProcess.start(options, directory, arguments.toArray(new String[0])));
+        String options = JAVA_OPTIONS + network.hosts(party, setup.parties(), directory);
+        Path logs = Files.createDirectories(directory.resolve("logs").resolve(party.host()));
+        processes.put(party, ServerProcess.start(options, logs, arguments.toArray(new String[0])));
     }
 
     private List<String> zooKeeper(Party member) {
@@ -208,23 +338,22 @@ final class TestCluster implements AutoCloseable {
                 node.host(),
                 "--tier2",
                 tier2(),
-                // Of three bookies one may fail and still leave two to write to.
                 "--bookies",
-                "2/2/2"));
+                setup.quorums()));
         for (int i = 0; i < PORT_OPTIONS.size(); i++) {
             arguments.add(PORT_OPTIONS.get(i));
             arguments.add(Integer.toString(port(node, i)));
         }
-        arguments.addAll(settingsOfNodes);
+        arguments.addAll(setup.nodeOptions());
         return arguments;
     }
 
     private String data(Party party) {
-        return directory.resolve(party.host()).toString();
+        return dataDirectory(party).toString();
     }
 
     private String tier2() {
-        return directory.resolve("tier2").toUri().toString();
+        return storage.address().toString();
     }
 
     private int port(Party party, int index) {
@@ -328,16 +457,39 @@ final class TestCluster implements AutoCloseable {
 
     /** A client that knows all controllers, and that waits for longer than any fault lasts. */
     HeadraceClient connect() {
-        URI[] controllers = Party.all(Kind.NODE)
-                .map(node -> URI.create("tcp://127.0.0.1:" + port(node, CONTROLLER)))
-                .toArray(URI[]::new);
-        return HeadraceClient.connect(ClientOptions.of(controllers).withDeadline(Duration.ofMinutes(2)));
+        return connect(Duration.ofMinutes(2));
+    }
+
+    HeadraceClient connect(Duration deadline) {
+        return HeadraceClient.connect(
+                ClientOptions.of(controllers().toArray(URI[]::new)).withDeadline(deadline));
+    }
+
+    List<URI> controllers() {
+        return nodeAddresses("tcp", CONTROLLER);
+    }
+
+    List<URI> gateways() {
+        return nodeAddresses("http", HTTP);
+    }
+
+    private List<URI> nodeAddresses(String scheme, int portIndex) {
+        return Party.all(Kind.NODE)
+                .map(node -> URI.create(scheme + "://127.0.0.1:" + port(node, portIndex)))
+                .toList();
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         forgetAdmin();
+        if (ledgers != null) {
+            ledgers.close();
+        }
         processes.values().forEach(ServerProcess::close);
+        storage.close();
+        for (SmallDisk disk : disks.values()) {
+            disk.close();
+        }
         network.close();
     }
 }

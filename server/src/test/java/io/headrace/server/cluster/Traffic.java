@@ -10,6 +10,7 @@ import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
 import io.headrace.client.WriterOptions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,13 +22,18 @@ final class Traffic implements AutoCloseable {
     private static final StreamName EVENTS = new StreamName("cluster", "events");
     private static final StreamName COMMITS = new StreamName("cluster", "commits");
     private static final TableName TABLE = new TableName("cluster", "table");
-    private static final long PATIENCE_SECONDS = 150;
+    private static final long PATIENCE_SECONDS = 240;
+
+    /** Long enough for several flushes and disk checks to meet the outage. */
+    private static final long OUTAGE_SECONDS = 4;
 
     /** Longer than any fault: whatever happens, an operation is to succeed in the end. */
-    private static final WriterOptions PATIENT = WriterOptions.defaults().withDeadline(Duration.ofMinutes(3));
+    private static final WriterOptions PATIENT = WriterOptions.defaults().withDeadline(Duration.ofMinutes(5));
 
     private final HeadraceClient client;
-    private final List<Workload> workloads;
+    private final List<Workload> workloads = new ArrayList<>();
+    private final List<Workload> reactive;
+    private final EventWriting events;
     private final Workload transactions;
 
     /**
@@ -35,13 +41,22 @@ final class Traffic implements AutoCloseable {
      *
      * @param writing the client of those who write
      * @param looking the client of those who read in a group, and of the table
+     * @param others further clients, each with a stream of its own
+     * @param slowdown divides all rates; 1 gives about 2,000 events per second
      */
-    Traffic(HeadraceClient writing, HeadraceClient looking) {
+    Traffic(HeadraceClient writing, HeadraceClient looking, List<EventClient> others, int slowdown) {
         client = writing;
-        EventWriting events = new EventWriting(writing, EVENTS, PATIENT);
+        events = new EventWriting(writing, EVENTS, PATIENT);
         transactions = new Transacting(writing, COMMITS, PATIENT);
-        workloads =
+        reactive =
                 List.of(events, new GroupReading(looking, EVENTS, events), transactions, new TableUse(looking, TABLE));
+        workloads.addAll(reactive);
+        others.forEach(other -> workloads.add(new ClientWriting(other, writing, EVENTS.scope())));
+        workloads.forEach(load -> load.slowDown(slowdown));
+    }
+
+    EventWriting events() {
+        return events;
     }
 
     void start() {
@@ -59,14 +74,24 @@ final class Traffic implements AutoCloseable {
         workloads.forEach(Workload::begin);
     }
 
-    /** Waits until everything has gone on for a while. */
+    /** Waits for progress of the reactive client. The other clients may wait for a suspended node until it resumes. */
     void awaitProgress() throws InterruptedException {
+        awaitProgress(reactive);
+    }
+
+    void awaitProgressOfAllClients() throws InterruptedException {
         awaitProgress(workloads);
+    }
+
+    /** Lets a fault last during which the cluster need not be available. */
+    void runDuringOutage() throws InterruptedException {
+        TimeUnit.SECONDS.sleep(OUTAGE_SECONDS);
+        workloads.forEach(Workload::assertNotBroken);
     }
 
     /** Waits until everything has that is between clients and owners of partitions: nodes need not reach each other for it. */
     void awaitProgressWithoutBus() throws InterruptedException {
-        awaitProgress(workloads.stream().filter(load -> load != transactions).toList());
+        awaitProgress(reactive.stream().filter(load -> load != transactions).toList());
     }
 
     private static void awaitProgress(List<Workload> loads) throws InterruptedException {
@@ -80,7 +105,7 @@ final class Traffic implements AutoCloseable {
                 throw new AssertionError("no progress for " + PATIENCE_SECONDS + " s with "
                         + goals.keySet().stream().map(Workload::name).toList());
             }
-            TimeUnit.MILLISECONDS.sleep(5);
+            TimeUnit.MILLISECONDS.sleep(20);
         }
     }
 
@@ -110,12 +135,17 @@ final class Traffic implements AutoCloseable {
                 .collect(Collectors.joining(", "));
     }
 
-    /** Stops and checks that everything acknowledged is there, once, in order and whole. */
-    void check() throws Exception {
+    /** Stops, and waits for the operations in flight. */
+    void finish() throws InterruptedException {
         close();
         for (Workload load : workloads) {
             load.awaitEnd();
         }
+    }
+
+    /** Stops and checks that everything acknowledged is there, once, in order and whole. */
+    void check() throws Exception {
+        finish();
         for (Workload load : workloads) {
             load.check();
         }

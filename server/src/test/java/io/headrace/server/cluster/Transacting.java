@@ -10,6 +10,7 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.Transaction;
 import io.headrace.client.WriterOptions;
+import io.headrace.server.cluster.EventClient.ReadResult;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -55,14 +56,16 @@ final class Transacting extends Workload {
             } catch (HeadraceException e) {
                 failed(); // what became of it is not known: all of it is there, or nothing
             }
-            pause(10);
+            throttle(10);
         }
     }
 
     @Override
     void check() {
         Map<Integer, List<String>> parts = new TreeMap<>();
-        for (String event : EventWriting.read(client, stream)) {
+        ReadResult result = ReadResult.of(client, stream);
+        assertThat(result.error()).as("error reading %s", stream).isEmpty();
+        for (String event : result.events()) {
             String[] numbers = event.split(":", -1);
             parts.computeIfAbsent(Integer.parseInt(numbers[0]), number -> new ArrayList<>())
                     .add(numbers[1]);

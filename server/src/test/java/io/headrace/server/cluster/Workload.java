@@ -26,6 +26,7 @@ abstract class Workload {
     private final AtomicLong lastNanos = new AtomicLong(System.nanoTime());
     private final AtomicLong longestPause = new AtomicLong();
     private volatile boolean stopped;
+    private int slowdown = 1;
 
     /**
      * A workload that has not begun.
@@ -81,9 +82,19 @@ abstract class Workload {
         assertNotBroken();
     }
 
-    /** Nothing is to be done faster than this machine can bear beside everything else. */
-    static void pause(long millis) {
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(millis));
+    /** Divides the rate by {@code factor}. Call before {@link #begin}. */
+    final void slowDown(int factor) {
+        slowdown = factor;
+    }
+
+    /** Scales a number of operations to the rate. */
+    final int scaled(int operations) {
+        return Math.max(2, operations / slowdown);
+    }
+
+    /** Limits the rate: waits {@code millis} at the full rate, and proportionally longer at a lower one. */
+    final void throttle(long millis) {
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(millis * slowdown));
     }
 
     final void succeeded() {
@@ -120,7 +131,7 @@ abstract class Workload {
 
     /** How far it must come to have gone on. */
     final long goal() {
-        return successes.get() + pace;
+        return successes.get() + scaled(pace);
     }
 
     /** Forgets failures and pauses. */

@@ -7,7 +7,9 @@
  * direction, from ZooKeeper or from other nodes. Then everything must add up, and the answers of the table must be
  * linearizable.
  *
- * <p>{@code ClusterIT} does some of that; with the profile {@code faults} it does all of it, for as long as you like.
+ * <p>{@code FaultCampaign} adds storage faults ({@code DiskFaults}, {@code SharedStorageFaults}), overlapping faults, HDFS and further
+ * clients. Faults are injected on the test's thread; each workload has its own threads. {@code ClusterIT} runs a selection with every build,
+ * and whole campaigns with the profile {@code faults}: see benchmarks/FAULTS.md.
  */
 @NullMarked
 package io.headrace.server.cluster;

@@ -1,0 +1,32 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.cluster;
+
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The configuration of a {@link TestCluster}.
+ *
+ * @param quorums the value of {@code --bookies}
+ * @param smallDisks whether each process gets a file system that can be filled, which requires root
+ * @param nodeOptions further options of {@code headrace server}
+ * @param bookieOptions further options of {@code headrace bookie}
+ */
+record ClusterSetup(
+        String quorums,
+        SharedStorage.Type storage,
+        boolean smallDisks,
+        List<String> nodeOptions,
+        List<String> bookieOptions) {
+    /** All processes. There is one more bookie than an ensemble needs, so that writes continue while one is down. */
+    List<Party> parties() {
+        int ensemble = Integer.parseInt(quorums.substring(0, quorums.indexOf('/')));
+        return Stream.of(
+                        Party.all(Party.Kind.ZOOKEEPER),
+                        IntStream.rangeClosed(0, ensemble).mapToObj(Party::bookie),
+                        Party.all(Party.Kind.NODE))
+                .flatMap(parties -> parties)
+                .toList();
+    }
+}

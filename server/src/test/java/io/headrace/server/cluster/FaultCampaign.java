@@ -1,0 +1,139 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.client.HeadraceClient;
+import io.headrace.server.cluster.FaultType.Context;
+import io.headrace.server.cluster.FaultType.Steps;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/** Runs a {@link FaultPlan} against a cluster under light traffic, and reports each round as a row of a Markdown table. */
+final class FaultCampaign implements AutoCloseable {
+    /** Relative to the full rate of the workloads, so that several campaigns can share a small machine. */
+    private static final int SLOWDOWN = 80;
+
+    private final TestCluster cluster;
+    private final Consumer<String> report;
+    private final HeadraceClient client;
+    private final List<EventClient> others = new ArrayList<>();
+    private final Traffic traffic;
+    private final ColdStreams coldStreams;
+    private int injected;
+
+    /** @param pravegaClassPath see {@link PravegaEventClient}; empty to run without that client */
+    FaultCampaign(TestCluster cluster, String pravegaClassPath, Consumer<String> report) throws IOException {
+        this.cluster = cluster;
+        this.report = report;
+        client = cluster.connect(Duration.ofMinutes(5));
+        others.add(new WebSocketEventClient(cluster.gateways()));
+        if (!pravegaClassPath.isEmpty()) {
+            others.add(new PravegaEventClient(cluster, pravegaClassPath));
+        }
+        traffic = new Traffic(client, client, others, SLOWDOWN);
+        coldStreams = new ColdStreams(cluster, client, others);
+    }
+
+    /**
+     * Injects the faults. Then kills all nodes, and verifies everything that was acknowledged against their cold successors.
+     *
+     * @param limit no round begins after this time
+     */
+    void run(FaultPlan plan, Random random, Duration limit) throws Exception {
+        long start = System.nanoTime();
+        coldStreams.create(plan.count(name -> name.endsWith(SharedStorageFaults.CHUNK)));
+        traffic.start();
+        traffic.awaitProgressOfAllClients();
+        report.accept("| faults so far | fault | details | seconds | longest pauses, in ms |\n|---|---|---|---|---|");
+        for (List<FaultType> round : plan.rounds()) {
+            if (System.nanoTime() - start < limit.toNanos()) {
+                runRound(round, new Random(random.nextLong()));
+            }
+        }
+        traffic.finish();
+        cluster.crashAndWipe(cluster.parties(Party.Kind.NODE));
+        traffic.check();
+        report.accept("\nVerified after " + injected + " faults: " + traffic.totals() + ".");
+    }
+
+    private void runRound(List<FaultType> round, Random random) throws Exception {
+        long start = System.nanoTime();
+        List<FaultType> faults =
+                round.stream().sorted(Comparator.comparing(FaultType::layer)).toList();
+        List<String> details = new ArrayList<>();
+        String outcome = "FAILED";
+        injected += faults.size();
+        traffic.count();
+        try {
+            injectAndRepair(faults, new Context(cluster, traffic, coldStreams, random, details::add));
+            traffic.awaitProgressOfAllClients();
+            // The next fault is within the replication factor only after the cluster has healed itself.
+            cluster.awaitHealed();
+            outcome = traffic.pauses();
+        } finally {
+            report.accept("| %d | %s | %s | %d | %s |"
+                    .formatted(
+                            injected,
+                            faults.stream().map(FaultType::name).collect(Collectors.joining(" + ")),
+                            String.join(", ", details),
+                            TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start),
+                            outcome));
+        }
+    }
+
+    private void injectAndRepair(List<FaultType> faults, Context context) throws Exception {
+        List<Steps> steps = new ArrayList<>();
+        for (FaultType fault : faults) {
+            steps.add(fault.preparation().prepare(context));
+        }
+        for (Steps fault : steps) {
+            fault.inject().run();
+        }
+        if (steps.size() == 1) {
+            steps.get(0).hold().run();
+        } else {
+            traffic.runDuringOutage();
+        }
+        Collections.reverse(steps);
+        for (Steps fault : steps) {
+            fault.repair().run();
+        }
+    }
+
+    /**
+     * After {@link #run}, wipes all bookies but one at once. A read must then return every acknowledged event or fail, and the nodes must
+     * report a failure. The cluster is unusable afterwards.
+     */
+    void exceedReplicationFactor() throws Exception {
+        List<Party> bookies = cluster.parties(Party.Kind.BOOKIE);
+        traffic.events().writeOnePerKey();
+        cluster.failOverAfter(() -> cluster.crashAndWipe(bookies.subList(1, bookies.size())));
+        try (HeadraceClient impatient = cluster.connect(Duration.ofSeconds(30))) {
+            String error = traffic.events().assertCompleteOrFailed(impatient);
+            for (int attempt = 1; !error.isEmpty() && !cluster.health().reports("partition_unavailable"); attempt++) {
+                assertThat(attempt)
+                        .as("reads that failed while no node reported it: %s", error)
+                        .isLessThan(6);
+                // The failover may merely have been slow.
+                error = traffic.events().assertCompleteOrFailed(impatient);
+            }
+            report.accept("\nAfter wiping all bookies but one: " + (error.isEmpty() ? "all events were read." : error));
+        }
+    }
+
+    @Override
+    public void close() {
+        traffic.close();
+        others.forEach(EventClient::close);
+        client.close();
+    }
+}

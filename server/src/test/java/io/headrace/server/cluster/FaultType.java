@@ -1,0 +1,73 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.cluster;
+
+import io.headrace.server.cluster.Workload.Work;
+import java.util.List;
+import java.util.Locale;
+import java.util.Random;
+import java.util.function.Consumer;
+
+/**
+ * A fault that a campaign can inject.
+ *
+ * @param name in lower case with hyphens
+ * @param preparation runs while the cluster is healthy
+ */
+record FaultType(String name, Layer layer, Preparation preparation) {
+    /**
+     * The part of the cluster that a fault affects. Faults in different layers may overlap without exceeding the replication
+     * factor. They are injected in this order and repaired in reverse, because a process needs the later layers to start.
+     */
+    enum Layer {
+        NODE,
+        BOOKIE,
+        ZOOKEEPER,
+        HDFS,
+        /** Involves several layers itself, and does not overlap with other faults. */
+        CLUSTER;
+
+        static Layer of(Party.Kind kind) {
+            return valueOf(kind.name());
+        }
+    }
+
+    /** @param note adds a detail, such as the victim, to the report */
+    record Context(
+            TestCluster cluster, Traffic traffic, ColdStreams coldStreams, Random random, Consumer<String> note) {
+        Party victim(Party.Kind kind) {
+            Party victim = anyOf(cluster.parties(kind));
+            note.accept(victim.toString());
+            return victim;
+        }
+
+        <T> T anyOf(List<T> candidates) {
+            return candidates.get(random.nextInt(candidates.size()));
+        }
+    }
+
+    interface Preparation {
+        Steps prepare(Context context) throws Exception;
+    }
+
+    /** @param hold runs between injection and repair, unless another fault overlaps */
+    record Steps(Work inject, Work hold, Work repair) {}
+
+    FaultType {
+        name = name.toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** A process or network fault. */
+    static FaultType of(Fault fault) {
+        return new FaultType(fault.name(), Layer.of(fault.kind), context -> {
+            Party victim = context.victim(fault.kind);
+            return new Steps(
+                    () -> fault.begin(context.cluster(), victim),
+                    () -> fault.last(context.traffic()),
+                    () -> fault.end(context.cluster(), victim));
+        });
+    }
+
+    boolean mayOverlap(FaultType other) {
+        return layer != other.layer && layer != Layer.CLUSTER && other.layer != Layer.CLUSTER;
+    }
+}

@@ -1,0 +1,120 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.cluster;
+
+import static io.headrace.testkit.waiting.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.testkit.net.TestPorts;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.hdfs.HdfsConfiguration;
+import org.apache.hadoop.hdfs.MiniDFSCluster;
+import org.slf4j.LoggerFactory;
+
+/** A NameNode and three DataNodes, with default block size and replication, in a process that can be killed. */
+final class HdfsProcess implements AutoCloseable {
+    enum Command {
+        AWAIT_READY,
+        STOP_NAMENODE,
+        START_NAMENODE,
+        STOP_DATANODE,
+        START_DATANODE
+    }
+
+    private static final String DONE = "done";
+
+    private final Path directory;
+    private final int port = TestPorts.next();
+    private LineProcess process;
+
+    HdfsProcess(Path directory) throws IOException {
+        this.directory = directory;
+        process = launch();
+    }
+
+    private LineProcess launch() throws IOException {
+        return new LineProcess(
+                directory.resolveSibling("hdfs.log"),
+                System.getProperty("java.class.path"),
+                "-Dtest.build.data=" + directory,
+                HdfsProcess.class.getName(),
+                directory.toString(),
+                Integer.toString(port));
+    }
+
+    URI address() {
+        return URI.create("hdfs://127.0.0.1:" + port + "/");
+    }
+
+    /** One volume of the first DataNode. */
+    Path volume() {
+        return directory.resolve("data/data1");
+    }
+
+    void run(Command command) throws IOException, InterruptedException {
+        assertThat(process.call(command.name())).isEqualTo(DONE);
+    }
+
+    void signal(String name) throws IOException, InterruptedException {
+        process.signal(name);
+    }
+
+    /** Starts the process again after {@link #close}. */
+    void restart() throws IOException, InterruptedException {
+        process = launch();
+        run(Command.AWAIT_READY);
+    }
+
+    /** Kills the process. */
+    @Override
+    public void close() {
+        process.close();
+    }
+
+    /** Runs HDFS until standard input ends. The arguments are its directory and the NameNode's port. */
+    public static void main(String[] arguments) {
+        PrintStream responses = System.out;
+        System.setOut(System.err);
+        try {
+            serve(Path.of(arguments[0]), Integer.parseInt(arguments[1]), responses);
+        } catch (IOException | RuntimeException e) {
+            LoggerFactory.getLogger(HdfsProcess.class).error("HDFS failed", e);
+        }
+        Runtime.getRuntime().halt(0);
+    }
+
+    private static void serve(Path directory, int port, PrintStream responses) throws IOException {
+        Configuration configuration = new HdfsConfiguration();
+        configuration.setInt("dfs.heartbeat.interval", 1);
+        configuration.setBoolean("dfs.namenode.redundancy.considerLoad", false);
+        MiniDFSCluster cluster = new MiniDFSCluster.Builder(configuration, directory.toFile())
+                .format(!Files.exists(directory))
+                .nameNodePort(port)
+                .numDataNodes(3)
+                .build();
+        List<MiniDFSCluster.DataNodeProperties> stopped = new ArrayList<>();
+        BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        for (String line = commands.readLine(); line != null; line = commands.readLine()) {
+            switch (Command.valueOf(line)) {
+                case AWAIT_READY -> cluster.waitActive();
+                case STOP_NAMENODE -> cluster.shutdownNameNode(0);
+                case START_NAMENODE -> {
+                    cluster.restartNameNode(0, false);
+                    eventually("the NameNode has left safe mode", cluster::isClusterUp);
+                }
+                case STOP_DATANODE -> stopped.add(cluster.stopDataNode(0));
+                case START_DATANODE -> cluster.restartDataNode(stopped.remove(0));
+            }
+            responses.println(DONE);
+        }
+    }
+}

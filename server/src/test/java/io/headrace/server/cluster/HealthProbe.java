@@ -1,0 +1,85 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.cluster;
+
+import io.headrace.verticles.cluster.ReportedProblem;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/** Polls {@code /health} of all nodes. */
+final class HealthProbe {
+    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final long POLL_MILLIS = 1_000;
+
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final List<URI> nodes;
+
+    HealthProbe(List<URI> nodes) {
+        this.nodes = nodes;
+    }
+
+    void awaitHealthy() throws InterruptedException {
+        await("no problems", List::isEmpty);
+    }
+
+    void awaitProblem(String kind) throws InterruptedException {
+        await(kind, problems -> contains(problems, kind));
+    }
+
+    boolean reports(String kind) throws InterruptedException {
+        return contains(problems(), kind);
+    }
+
+    private static boolean contains(List<ReportedProblem> problems, String kind) {
+        return problems.stream().anyMatch(problem -> problem.kind().equals(kind));
+    }
+
+    private void await(String expected, Predicate<List<ReportedProblem>> condition) throws InterruptedException {
+        long start = System.nanoTime();
+        for (List<ReportedProblem> problems = problems(); !condition.test(problems); problems = problems()) {
+            if (System.nanoTime() - start > PATIENCE.toNanos()) {
+                throw new AssertionError("expected " + expected + ", but the nodes report " + problems);
+            }
+            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        }
+    }
+
+    private List<ReportedProblem> problems() throws InterruptedException {
+        List<ReportedProblem> problems = new ArrayList<>();
+        for (URI node : nodes) {
+            try {
+                problems.addAll(ReportedProblem.fromJson(get(node).getJsonArray("problems")));
+            } catch (IOException e) {
+                problems.add(new ReportedProblem("unreachable", node.toString(), e.toString(), ""));
+            }
+        }
+        return problems;
+    }
+
+    /** Whether all segment data has moved to long-term storage. */
+    boolean isLogEmpty() throws IOException, InterruptedException {
+        for (URI node : nodes) {
+            if (get(node).getJsonObject("longTermStorage").getLong("logBytes") > 0) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private JsonObject get(URI node) throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(node.resolve("/health"))
+                .timeout(Duration.ofMinutes(1))
+                .build();
+        return new JsonObject(
+                http.send(request, HttpResponse.BodyHandlers.ofString()).body());
+    }
+}

@@ -1,0 +1,78 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+
+/** A helper JVM that reads commands from standard input and responds on standard output, line by line. */
+final class LineProcess implements AutoCloseable {
+    private static final long RESPONSE_MINUTES = 10;
+
+    private final Process process;
+    private final Path log;
+    private final BlockingQueue<Optional<String>> lines = new LinkedBlockingQueue<>();
+
+    /** @param arguments JVM options, the main class and its arguments */
+    LineProcess(Path log, String classPath, String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx768m",
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-Djava.net.preferIPv4Stack=true",
+                "-Dlogback.configurationFile="
+                        + Path.of("../.mvn/logback-test.xml").toAbsolutePath(),
+                "-cp",
+                classPath));
+        command.addAll(List.of(arguments));
+        this.log = log;
+        process = new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
+                .start();
+        Thread reader = new Thread(this::readOutput, "output of " + process.pid());
+        reader.setDaemon(true);
+        reader.start();
+    }
+
+    private void readOutput() {
+        try {
+            process.inputReader().lines().forEach(line -> lines.add(Optional.of(line)));
+        } finally {
+            lines.add(Optional.empty());
+        }
+    }
+
+    /** Sends a command and returns the first line of the response. */
+    String call(String command) throws IOException, InterruptedException {
+        process.outputWriter().append(command).append('\n').flush();
+        return nextLine();
+    }
+
+    String nextLine() throws InterruptedException {
+        Optional<String> line = lines.poll(RESPONSE_MINUTES, TimeUnit.MINUTES);
+        if (line == null || line.isEmpty()) {
+            throw new AssertionError("the process has exited or does not respond; see " + log);
+        }
+        return line.get();
+    }
+
+    void signal(String name) throws IOException, InterruptedException {
+        assertThat(new ProcessBuilder("kill", "-" + name, Long.toString(process.pid()))
+                        .start()
+                        .waitFor())
+                .isZero();
+    }
+
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+    }
+}
