@@ -30,8 +30,13 @@ public final class FatalErrors {
 
     /** Ends the process because only a restart can help. */
     public static void endNow(String reason) {
+        halt(reason + ": the process ends, a restart recovers all that was acknowledged");
+    }
+
+    /** Logs the message and ends the process, for faults that a restart does not cure. */
+    public static void halt(String message) {
         try {
-            LOG.error("{}: the process ends, a restart recovers all that was acknowledged", reason);
+            LOG.error("{}", message);
         } finally {
             Runtime.getRuntime().halt(EXIT_CODE);
         }

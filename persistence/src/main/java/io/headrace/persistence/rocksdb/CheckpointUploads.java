@@ -43,6 +43,7 @@ import org.slf4j.LoggerFactory;
  */
 final class CheckpointUploads {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointUploads.class);
+    static final String ROOT = "checkpoints/";
     private static final String TABLE = ".sst";
     private static final Pattern NUMBERED = Pattern.compile("(\\d{1,18})-(\\d{1,18})\\.[a-z.]+");
     private static final Pattern OTHER_FILE = Pattern.compile("CURRENT|MANIFEST-\\d+");
@@ -68,7 +69,7 @@ final class CheckpointUploads {
     /** @param stopped whether the partition is gone, so that work on it should end */
     CheckpointUploads(CheckpointChunks chunks, String partition, long epoch, BooleanSupplier stopped) {
         this.chunks = chunks;
-        this.prefix = "checkpoints/" + partition + "/";
+        this.prefix = ROOT + partition + "/";
         this.epoch = epoch;
         this.stopped = stopped;
     }

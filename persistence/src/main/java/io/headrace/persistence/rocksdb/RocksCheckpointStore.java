@@ -7,11 +7,14 @@ import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.PartitionCheckpoints;
 import io.headrace.engine.partition.Loop;
 import io.headrace.tiering.ChunkStorage;
+import io.headrace.tiering.SyncChunkClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -20,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -117,6 +121,14 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
      */
     public List<Checkpoint> discover(String partition, Consumer<String> corrupt) {
         return new CheckpointUploads(chunks, partition, 0, () -> false).discover(corrupt);
+    }
+
+    /** The partitions that have checkpoint files in a storage, sorted. Blocks. */
+    public static Set<String> storedPartitions(ChunkStorage storage) {
+        return new SyncChunkClient(storage)
+                .list(CheckpointUploads.ROOT).stream()
+                        .map(name -> name.split("/", 2)[0])
+                        .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** The highest epoch among the stored checkpoint files of a partition; 0 if there are none. Blocks. */

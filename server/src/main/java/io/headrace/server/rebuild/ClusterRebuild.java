@@ -36,12 +36,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the preconditions of a rebuild, opens the storages that it needs, and runs it. */
 public final class ClusterRebuild {
     private static final int CONNECT_MILLIS = 30_000;
+    private static final long WATCH_SECONDS = 2 * StorageClaim.PERIOD.toSeconds();
 
     private final Settings settings;
     private final Set<String> selected;
@@ -88,10 +90,12 @@ public final class ClusterRebuild {
                 .orElseThrow(() ->
                         CommandException.badUsage("--tier2 is required: pass the long-term storage of the cluster"));
         String id = ClusterLabel.readId(address, StorageOptions.DEFAULTS)
-                .orElseThrow(() ->
-                        CommandException.failed(address + " has no data of a cluster: mount it, or correct --tier2"));
+                .orElseThrow(
+                        () -> CommandException.failed(
+                                address
+                                        + " has no data of a cluster: mount it, or correct --tier2. A storage that only version 0.1.0 has used cannot be rebuilt"));
         ChunkStorage storage = open(address);
-        ClusterFacts facts = new ClusterLabel(storage).layout().orElseGet(() -> layoutFromSettings(id));
+        ClusterFacts facts = new ClusterLabel(storage).layout().orElseGet(() -> layoutFromSettings(id, address));
         List<String> all = NodePartitions.names(facts);
         if (!all.containsAll(selected)) {
             throw CommandException.badUsage(
@@ -117,10 +121,10 @@ public final class ClusterRebuild {
         LogReplacer replacer = new LogReplacer(logs);
         ZooKeeperTokenIssuer issuer =
                 started.add("storage tokens", new ZooKeeperTokenIssuer(options, id), ZooKeeperTokenIssuer::close);
-        Optional<ClaimToken> newest =
-                ClaimToken.list(new SyncChunkClient(storage), id).stream().max(Comparator.naturalOrder());
+        Optional<ClaimToken> newest = newestToken(storage, id);
         if (selected.isEmpty()) {
             requireNoLogs(replacer, all);
+            requireUnusedStorage(storage, id, newest);
             issuer.takeOver(newest.map(ClaimToken::generation).orElse(0L));
         } else if (!admin.facts().equals(Optional.of(facts))
                 || !newest.map(issuer::hasIssued).orElse(true)) {
@@ -172,13 +176,35 @@ public final class ClusterRebuild {
         return started.add("long-term storage", ChunkStorages.open(address), ChunkStorage::close);
     }
 
-    private ClusterFacts layoutFromSettings(String id) {
+    private ClusterFacts layoutFromSettings(String id, URI address) {
         if (settings.isDefault(Settings.SEGMENTS_PARTITIONS) || settings.isDefault(Settings.STREAMS_PARTITIONS)) {
-            throw CommandException.failed(
-                    "the file cluster-layout in long-term storage is missing or corrupt (version 0.1.0 did not write it):"
-                            + " pass the cluster's --segments-partitions and --streams-partitions");
+            throw CommandException.failed("the file cluster-layout in long-term storage is missing or corrupt:"
+                    + " pass the cluster's --segments-partitions and --streams-partitions");
         }
-        return ClusterMembership.layout(id, settings);
+        ClusterFacts facts = ClusterMembership.layout(id, settings);
+        Set<String> stored = RocksCheckpointStore.storedPartitions(open(ClusterStorage.checkpointAddress(address)));
+        if (!stored.equals(Set.copyOf(NodePartitions.names(facts)))) {
+            throw CommandException.failed("the storage has checkpoints of " + stored
+                    + ": correct --segments-partitions and --streams-partitions");
+        }
+        return facts;
+    }
+
+    private static Optional<ClaimToken> newestToken(ChunkStorage storage, String id) {
+        return ClaimToken.list(new SyncChunkClient(storage), id).stream().max(Comparator.naturalOrder());
+    }
+
+    /** Nodes that use another ZooKeeper are only visible by the renewals of their claim. */
+    private void requireUnusedStorage(ChunkStorage storage, String id, Optional<ClaimToken> newest)
+            throws InterruptedException {
+        out.printf("checking for %d s that no node uses the storage%n", WATCH_SECONDS);
+        for (int second = 0; second < WATCH_SECONDS; second++) {
+            TimeUnit.SECONDS.sleep(1);
+            if (!newestToken(storage, id).equals(newest)) {
+                throw CommandException.failed(
+                        "running nodes use this storage with another ZooKeeper: correct --tier2 or --zookeeper, or stop those nodes");
+            }
+        }
     }
 
     private static void requireStoppedNodes(ClusterAdmin admin) throws InterruptedException {

@@ -45,7 +45,7 @@ public final class LocalClaims {
                             + file);
             ChunkStorage guarded = started.add(
                             "checkpoint claim",
-                            new StorageClaim(checkpoints, issuer, StorageClaim.PERIOD, FatalErrors::endNow),
+                            new StorageClaim(checkpoints, issuer, StorageClaim.PERIOD, FatalErrors::halt),
                             StorageClaim::close)
                     .guard(checkpoints);
             new SyncChunkClient(guarded).identity();

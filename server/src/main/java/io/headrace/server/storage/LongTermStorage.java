@@ -90,7 +90,7 @@ public final class LongTermStorage implements AutoCloseable {
             this.claim = null;
             this.storage = null;
         } else {
-            this.claim = new StorageClaim(storage, issuer.apply(storage), StorageClaim.PERIOD, FatalErrors::endNow);
+            this.claim = new StorageClaim(storage, issuer.apply(storage), StorageClaim.PERIOD, FatalErrors::halt);
             this.storage = claim.guard(storage);
         }
         this.calls = calls;

@@ -5,6 +5,7 @@ import static io.headrace.server.node.InProcessCluster.events;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.persistence.ensemble.TestEnsemble;
 import io.headrace.server.DirectoryTrees;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -78,17 +79,28 @@ final class ClusterRebuildTest {
     }
 
     @Test
+    @Tag("long")
     void rebuildsWholeClusterAndRejectsItsPreviousMetadata() throws Exception {
         cluster.expect(0, "kvt create shop/prices");
         cluster.expect(0, "kvt put shop/prices tea 3");
         assertThat(cluster.expect(1, rebuild + " --apply")).contains("stop all nodes first");
         assertThat(cluster.expect(2, rebuild + " --partition segments-9")).contains("unknown partition");
         assertThat(cluster.expect(1, rebuild + "/typo")).contains("has no data of a cluster");
+        try (TestEnsemble other = TestEnsemble.start(directory.resolve("other"))) {
+            assertThat(cluster.expect(1, rebuild + " --apply --zookeeper " + other.connectString()))
+                    .contains("running nodes use this storage");
+        }
         cluster.checkpointAndStopNodes();
         assertThat(cluster.expect(1, rebuild + " --apply")).contains("still has a log");
         loseZooKeeperAndBookies();
         assertThatThrownBy(cluster::startNode).hasMessageContaining("cluster rebuild");
         assertThat(cluster.expect(1, rebuild + " --partition segments-0")).contains("rebuild the whole cluster");
+
+        Path layout = Files.move(cluster.tier2.resolve("cluster-layout"), directory.resolve("layout"));
+        assertThat(cluster.expect(1, rebuild + " --streams-partitions 1 --segments-partitions 1"))
+                .contains("correct --segments-partitions");
+        cluster.expect(0, rebuild + " --streams-partitions 1 --segments-partitions 2");
+        Files.move(layout, cluster.tier2.resolve("cluster-layout"));
 
         List<Path> before = storedData();
         assertThat(cluster.expect(0, rebuild)).contains("streams: 1", "preview").doesNotContainIgnoringCase("are lost");
