@@ -73,15 +73,20 @@ final class DiskFaults {
             Party bookie = context.victim(Party.Kind.BOOKIE);
             Party node = context.victim(Party.Kind.NODE);
             Work damage = change.prepare(context, bookie);
+            StaleRegistration registration = new StaleRegistration(cluster, bookie);
             return new Steps(
                     () -> cluster.failOverAfter(() -> {
                         cluster.process(node).kill();
                         cluster.process(bookie).kill();
                         damage.run();
+                        registration.keepIfWiped();
                         restart(context, bookie);
                     }),
                     context.traffic()::awaitProgress,
-                    () -> cluster.start(node));
+                    () -> {
+                        registration.expire();
+                        cluster.start(node);
+                    });
         });
     }
 

@@ -31,6 +31,7 @@ final class HdfsProcess implements AutoCloseable {
     }
 
     private static final String DONE = "done";
+    private static final int DATANODES = 3;
 
     private final Path directory;
     private final int port = TestPorts.next();
@@ -99,22 +100,31 @@ final class HdfsProcess implements AutoCloseable {
         MiniDFSCluster cluster = new MiniDFSCluster.Builder(configuration, directory.toFile())
                 .format(!Files.exists(directory))
                 .nameNodePort(port)
-                .numDataNodes(3)
+                .numDataNodes(DATANODES)
+                // The built-in wait gives up after ten seconds.
+                .waitSafeMode(false)
                 .build();
         List<MiniDFSCluster.DataNodeProperties> stopped = new ArrayList<>();
         BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = commands.readLine(); line != null; line = commands.readLine()) {
             switch (Command.valueOf(line)) {
-                case AWAIT_READY -> cluster.waitActive();
+                case AWAIT_READY -> awaitReady(cluster);
                 case STOP_NAMENODE -> cluster.shutdownNameNode(0);
                 case START_NAMENODE -> {
                     cluster.restartNameNode(0, false);
-                    eventually("the NameNode has left safe mode", cluster::isClusterUp);
+                    awaitReady(cluster);
                 }
                 case STOP_DATANODE -> stopped.add(cluster.stopDataNode(0));
                 case START_DATANODE -> cluster.restartDataNode(stopped.remove(0));
             }
             responses.println(DONE);
         }
+    }
+
+    private static void awaitReady(MiniDFSCluster cluster) {
+        eventually(
+                "HDFS accepts writes",
+                () -> !cluster.getNameNode().isInSafeMode()
+                        && cluster.getNamesystem().getNumLiveDataNodes() >= DATANODES);
     }
 }

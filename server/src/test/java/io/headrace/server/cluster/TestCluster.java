@@ -232,6 +232,13 @@ final class TestCluster implements AutoCloseable {
         health.awaitHealthy();
     }
 
+    BookKeeperMetadata ledgers() throws Exception {
+        if (ledgers == null) {
+            ledgers = BookKeeperMetadata.connect(LogOptions.of(zooKeeper()));
+        }
+        return ledgers;
+    }
+
     boolean areAllWritable(ReplicationReport report) {
         return report.writable().size() == parties(Kind.BOOKIE).size();
     }
@@ -240,10 +247,7 @@ final class TestCluster implements AutoCloseable {
         AtomicReference<Object> last = new AtomicReference<>();
         eventually(last, () -> {
             try {
-                if (ledgers == null) {
-                    ledgers = BookKeeperMetadata.connect(LogOptions.of(zooKeeper()));
-                }
-                ReplicationReport report = ReplicationReport.read(ledgers);
+                ReplicationReport report = ReplicationReport.read(ledgers());
                 last.set(report);
                 if (expected.test(report)) {
                     return true;
