@@ -23,7 +23,7 @@ final class StaleRegistration {
     StaleRegistration(TestCluster cluster, Party bookie) throws Exception {
         zooKeeper = cluster.ledgers().zooKeeper();
         nameFile = cluster.dataDirectory(bookie).resolve("bookie-name");
-        path = "/ledgers/available/" + Files.readString(nameFile).strip();
+        path = "/ledgers/available/bookie-" + Files.readString(nameFile).strip();
         address = zooKeeper.getData(path, false, null);
     }
 
