@@ -154,7 +154,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Ledgers of a partition have no usable replica: start the missing bookies; if their disks are lost, run headrace cluster recover, and if that fails, see headrace cluster rebuild --help'
+          summary: 'Ledgers of a partition have no usable replica: start the missing bookies, even with empty disks; only if the partition then cannot be opened or read, see headrace cluster rebuild --help'
       - alert: HeadraceDataDamaged
         expr: 'headrace_problems{kind="data_damaged"} > 0'
         for: 0m

@@ -68,7 +68,7 @@ final class ControlVerticleTest {
 
     @Test
     void everyProcedureAnswersAnEmptyRequest() {
-        assertThat(PROCEDURES).hasSize(56);
+        assertThat(PROCEDURES).hasSize(57);
         for (MethodDescriptor procedure : PROCEDURES) {
             callAndCheck(procedure, DynamicMessage.getDefaultInstance(procedure.getInputType()));
         }
