@@ -41,6 +41,8 @@ final class BookieFaultsTest {
     /** 128 MiB of the writer's events. */
     private static final int MORE_EVENTS = 2_048;
 
+    private static final int PARTITIONS = 5;
+
     @TempDir
     private Path directory;
 
@@ -83,6 +85,7 @@ final class BookieFaultsTest {
 
         first.end();
         Server<Addresses> second = startNode("1/1/1");
+        await(() -> health(second).split("serving", -1).length > PARTITIONS);
         node.set(second.addresses());
         try (StoreClient client = new StoreClient(store.get())) {
             writer.assertStored(client);

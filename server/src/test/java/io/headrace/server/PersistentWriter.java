@@ -9,6 +9,7 @@ import io.headrace.codecs.wire.AppendReply.DataAppended;
 import io.headrace.codecs.wire.EventFrames;
 import io.headrace.codecs.wire.FailureReply.NoSuchSegment;
 import io.headrace.codecs.wire.FailureReply.SegmentAlreadyExists;
+import io.headrace.codecs.wire.FailureReply.WrongHost;
 import io.headrace.codecs.wire.Reply;
 import io.headrace.codecs.wire.SegmentReply.SegmentCreated;
 import io.headrace.codecs.wire.SegmentReply.SegmentDeleted;
@@ -125,13 +126,13 @@ final class PersistentWriter implements AutoCloseable {
 
     private void write(StoreClient client) throws IOException {
         client.send(new CreateSegment(SETUP, segment, 0, 0, "", rolloverBytes));
-        assertThat(client.read()).isInstanceOfAny(SegmentCreated.class, SegmentAlreadyExists.class);
+        assertThat(nextReply(client)).isInstanceOfAny(SegmentCreated.class, SegmentAlreadyExists.class);
         client.send(new SetupAppend(SETUP, writer, segment, ""));
-        long sent = Math.max(0, setUp(client).lastEventNumber());
+        long sent = Math.max(0, expect(AppendSetup.class, client).lastEventNumber());
         assertThat(sent).as("what was acknowledged is there").isGreaterThanOrEqualTo(acknowledged);
         acknowledged = sent;
         client.send(new GetStreamSegmentInfo(SETUP, segment, ""));
-        assertThat(client.read(StreamSegmentInfo.class).writeOffset())
+        assertThat(expect(StreamSegmentInfo.class, client).writeOffset())
                 .as("each append is there whole, or not at all")
                 .isEqualTo(sent * size);
         int inFlight = Math.max(2, BYTES_IN_FLIGHT / eventBytes);
@@ -153,13 +154,22 @@ final class PersistentWriter implements AutoCloseable {
         }
     }
 
-    private static AppendSetup setUp(StoreClient client) throws IOException {
+    private static <T extends WireCommand> T expect(Class<T> type, StoreClient client) throws IOException {
+        WireCommand reply = nextReply(client);
+        assertThat(reply).isInstanceOf(type);
+        return type.cast(reply);
+    }
+
+    /** A cluster node that is stopping redirects its clients, which then reconnect. */
+    private static WireCommand nextReply(StoreClient client) throws IOException {
         WireCommand reply = client.read();
         while (reply instanceof WireCommand.KeepAlive) {
             reply = client.read();
         }
-        assertThat(reply).isInstanceOf(AppendSetup.class);
-        return (AppendSetup) reply;
+        if (reply instanceof WrongHost) {
+            throw new IOException("redirected: " + reply);
+        }
+        return reply;
     }
 
     /** Has the segment drop everything but so many of the events that have been acknowledged. */

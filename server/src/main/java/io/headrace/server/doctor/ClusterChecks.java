@@ -80,8 +80,8 @@ final class ClusterChecks {
     }
 
     /**
-     * Checks that long-term storage is named and readable. If nodes run, a missing name is only a warning: whoever starts another
-     * node must name it, whoever only examines the cluster need not.
+     * Checks that long-term storage is named and readable. If nodes run, a missing name is only a warning: it is
+     * needed to start another node, but not to examine the cluster.
      */
     void storage(boolean hasNodes, Findings to) {
         String check = StorageCheck.NAME;
