@@ -129,6 +129,8 @@ final class DamagedBookieTest {
         backUp();
         try (BookKeeperLogStore store = BookKeeperLogStore.connect(cluster.options(1, 1))) {
             logs.append(logs.open(store), FRAMES);
+            // The record written at shutdown is skipped if ZooKeeper is slow, so wait for the periodic one.
+            await(() -> cluster.record(0).lastEntries().containsValue(FRAMES - 1L));
             cluster.stop(0);
             cluster.restore(0);
             cluster.start(0);
