@@ -7,7 +7,7 @@
  *
  * <p><b>Long-term storage.</b> Copies of a single server's data directory must not share one. Directory and storage have
  * a token in common, which is replaced at each start and periodically. An older copy lacks the new token, and is refused
- * ({@code LocalClaims}). Without a storage ({@code tier2=none}) data stays in the log for good, and a server whose
+ * ({@code LocalClaims}). Without a storage ({@code tier2=none}) data stays in the log permanently, and a server whose
  * data has already moved to a storage does not start that way.
  *
  * <p><b>A full disk.</b> A single server whose disk fills up makes appends and new table entries wait well before the
