@@ -5,7 +5,7 @@
 
   <groupId>io.headrace</groupId>
   <artifactId>headrace-parent</artifactId>
-  <version>0.2.0-SNAPSHOT</version>
+  <version>0.2.0</version>
   <packaging>pom</packaging>
   <name>Headrace</name>
   <description>A streaming store: durable, ordered, elastic, tiered, and wire-compatible with Pravega clients.</description>
@@ -52,7 +52,7 @@
     <!-- Which tests run, by JUnit's tags: see the profile long. -->
     <test.tags>!long</test.tags>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2026-12-23T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2026-12-28T00:00:00Z</project.build.outputTimestamp>
 
     <netty.version>4.2.18.Final</netty.version>
     <vertx.version>5.0.7</vertx.version>
