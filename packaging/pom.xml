@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.headrace</groupId>
     <artifactId>headrace-parent</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0-SNAPSHOT</version>
   </parent>
   <artifactId>headrace</artifactId>
   <packaging>pom</packaging>
