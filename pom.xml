@@ -23,18 +23,18 @@
 
   <modules>
     <module>codecs</module>
-    <module>security</module>
+    <module>verticles/security</module>
     <module>client-reactive</module>
-    <module>mirror</module>
+    <module>client-reactive/mirror</module>
     <module>tiering</module>
     <module>engine</module>
     <module>tiering/remote</module>
-    <module>testkit</module>
-    <module>persistence</module>
+    <module>engine/testkit</module>
+    <module>engine/persistence</module>
     <module>verticles</module>
     <module>server</module>
-    <module>compatibility</module>
-    <module>connectors</module>
+    <module>server/compatibility</module>
+    <module>client-reactive/connectors</module>
     <module>docker</module>
     <module>benchmarks</module>
     <module>benchmarks/micro</module>
@@ -483,7 +483,7 @@
     <profile>
       <id>release</id>
       <modules>
-        <module>packaging</module>
+        <module>server/packaging</module>
       </modules>
       <build>
         <plugins>

@@ -16,7 +16,7 @@ RUN --mount=type=cache,target=/root/.m2 \
 
 FROM scratch AS distribution
 COPY --from=build /headrace/server/target/headrace /
-COPY packaging/licenses /licenses
+COPY server/packaging/licenses /licenses
 
 FROM eclipse-temurin:17-jre-noble
 COPY --from=distribution / /opt/headrace

@@ -137,7 +137,7 @@ services:
     depends_on:
       headrace: {condition: service_healthy}
     configs: [{source: prometheus, target: /etc/prometheus/prometheus.yml}]
-    volumes: ["../conf/prometheus-alerts.yml:/etc/prometheus/alerts.yml:ro", "data:/var/lib/headrace:ro"]
+    volumes: ["${CONF:-../server/conf}/prometheus-alerts.yml:/etc/prometheus/alerts.yml:ro", "data:/var/lib/headrace:ro"]
   grafana:
     image: grafana/grafana:11.3.0
     profiles: [observe]
@@ -146,7 +146,7 @@ services:
     configs:
       - {source: grafana-source, target: /etc/grafana/provisioning/datasources/headrace.yaml}
       - {source: grafana-dashboards, target: /etc/grafana/provisioning/dashboards/headrace.yaml}
-    volumes: ["../conf/grafana-dashboard.json:/var/lib/grafana/dashboards/headrace.json:ro"]
+    volumes: ["${CONF:-../server/conf}/grafana-dashboard.json:/var/lib/grafana/dashboards/headrace.json:ro"]
     ports: ["127.0.0.1:3000:3000"]
 
 configs:

@@ -274,9 +274,12 @@
                   <directory>${project.basedir}/..</directory>
                   <includes>
                     <include>headrace</include>
-                    <include>conf/**</include>
                     <include>LICENSE</include>
                   </includes>
+                </resource>
+                <resource>
+                  <directory>conf</directory>
+                  <targetPath>conf</targetPath>
                 </resource>
               </resources>
             </configuration>

@@ -5,7 +5,7 @@ emulator=http://10.77.0.1:5000
 export AWS_ENDPOINT_URL=$emulator AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test AWS_DEFAULT_REGION=us-east-1
 export AWS_EC2_METADATA_DISABLED=true AWS_PAGER=
 stack=streams
-release=$(echo /source/packaging/target/release/headrace-*-linux-*.tar.gz)
+release=$(echo /source/server/packaging/target/release/headrace-*-linux-*.tar.gz)
 # Of the machines of a cluster, for lack of a name server.
 names=$'10.77.0.1 one.streams.internal\n10.77.0.2 two.streams.internal\n10.77.0.3 three.streams.internal'
 # cloud-init gives it another one, as to an instance.

@@ -81,7 +81,7 @@ stops_in_order() {
 
 # Somebody at the prompt of this machine, with systemd: does what comes to /out/HOST.in, and shows it in /out/HOST.out.
 person() {
-  cp /source/packaging/target/release/headrace_*.deb /root/headrace.deb
+  cp /source/server/packaging/target/release/headrace_*.deb /root/headrace.deb
   # Not the jars: these must come from the package.
   [ ! -d /images/prepared ] || { mkdir /usr/lib/headrace && tar -c -C /images/prepared --exclude '*.jar' lib | tar -x -C /usr/lib/headrace; }
   touch "/out/$(hostname).in"

@@ -45,7 +45,7 @@ final class DocumentationTest {
     @Test
     void theFrontPagesAreShort() throws IOException {
         assertThat(Files.size(ROOT.resolve("README.md"))).isLessThanOrEqualTo(MOST_README_BYTES);
-        assertThat(Files.size(ROOT.resolve("ARCHITECTURE.md"))).isLessThanOrEqualTo(MOST_ARCHITECTURE_BYTES);
+        assertThat(Files.size(ROOT.resolve("docs/ARCHITECTURE.md"))).isLessThanOrEqualTo(MOST_ARCHITECTURE_BYTES);
     }
 
     private static List<Path> pages() throws IOException {

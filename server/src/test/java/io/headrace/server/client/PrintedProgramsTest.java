@@ -29,7 +29,7 @@ final class PrintedProgramsTest extends ClientTest {
     @ParameterizedTest
     @ValueSource(strings = {"WriteAndRead", "ReadTogether"})
     void programsRunAsPrinted(String name) throws Exception {
-        Path example = ROOT.resolve("examples/reactive/" + name + ".java");
+        Path example = ROOT.resolve("client-reactive/examples/reactive/" + name + ".java");
         String source = Files.readString(example);
         String printed = source.substring(source.indexOf("public class"));
         String output = run(example, name);
@@ -40,7 +40,7 @@ final class PrintedProgramsTest extends ClientTest {
 
     @Test
     void theReadmePrintsWhatOneOfThemDoes() throws Exception {
-        Path example = ROOT.resolve("examples/reactive/WriteAndRead.java");
+        Path example = ROOT.resolve("client-reactive/examples/reactive/WriteAndRead.java");
         String source = Files.readString(example);
         String begin = "        StreamName words";
         String body = source.substring(source.indexOf(begin), source.indexOf("\n    }\n}") + 1);
@@ -52,13 +52,13 @@ final class PrintedProgramsTest extends ClientTest {
     /** It needs the published client to run. */
     @Test
     void theTourIsPrintedAsItIs() throws IOException {
-        String tour = Files.readString(ROOT.resolve("examples/tour/Tour.java"));
+        String tour = Files.readString(ROOT.resolve("client-reactive/examples/tour/Tour.java"));
         assertThat(Files.readString(CLIENTS))
                 .contains("```java\n" + tour.substring(tour.indexOf("public class")) + "```\n");
     }
 
     private static String session(String name, String output) {
-        return "```\n$ java -cp \"server/target/headrace/lib/*\" examples/reactive/" + name + ".java\n" + output
+        return "```\n$ java -cp \"server/target/headrace/lib/*\" client-reactive/examples/reactive/" + name + ".java\n" + output
                 + "```\n";
     }
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The console as somebody uses it, in a real browser. Where there is none the tests are left out. All views are checked by axe-core,
- * too, if {@code npm ci} was called in {@code verticles/src/main/console}. With {@code -Dheadrace.pictures=true} the pictures in
+ * too, if {@code npm ci} was called in {@code verticles/console}. With {@code -Dheadrace.pictures=true} the pictures in
  * {@code docs/console} are made anew.
  */
 @Timeout(300)

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The console in a browser, and somebody in front of it. */
 final class ConsoleView implements AutoCloseable {
-    private static final Path AXE = Path.of("../verticles/src/main/console/node_modules/axe-core/axe.min.js");
+    private static final Path AXE = Path.of("../verticles/console/node_modules/axe-core/axe.min.js");
     private static final Path PICTURES = Path.of("../docs/console");
     private static final int WIDTH = 1180;
     private static final int HEIGHT = 760;

@@ -26,8 +26,8 @@ final class MetricsTest {
     }
 
     private static void committed(String file, String command, String text) throws IOException {
-        assertThat(Files.readString(Path.of("..", "conf", file)))
-                .as("run: ./headrace generate " + command + " > conf/" + file)
+        assertThat(Files.readString(Path.of("conf", file)))
+                .as("run: ./headrace generate " + command + " > server/conf/" + file)
                 .isEqualTo(text);
     }
 

@@ -191,8 +191,8 @@ final class SettingsTest {
 
     @Test
     void theSampleFileInTheTreeIsTheOneThatTheTableGives() throws IOException {
-        assertThat(Files.readString(Path.of("..", "conf", "headrace.properties")))
-                .as("run: ./headrace config > conf/headrace.properties")
+        assertThat(Files.readString(Path.of("conf", "headrace.properties")))
+                .as("run: ./headrace config > server/conf/headrace.properties")
                 .isEqualTo(SampleFile.text());
     }
 

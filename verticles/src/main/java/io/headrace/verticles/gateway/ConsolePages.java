@@ -7,7 +7,7 @@ import java.util.Map;
 
 /**
  * The web console: a page at {@code /} that uses {@code /v1}, {@code /health} and {@code /metrics}, as any other program could. Its
- * files are built from {@code verticles/src/main/console}.
+ * files are built from {@code verticles/console}.
  */
 public final class ConsolePages {
     /** Allows nothing external and nothing inline, so that data from a stream cannot become a part of the page. */

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The console that is committed is the one that its sources make. Needs Node, and its packages or a way to get them. */
 @Timeout(120)
 final class BuiltConsoleTest {
-    private static final Path SOURCES = Path.of("src/main/console");
+    private static final Path SOURCES = Path.of("console");
     private static final Path BUILT = Path.of("src/main/resources/io/headrace/verticles/gateway/console");
     private static final int PATIENCE_SECONDS = 60;
 

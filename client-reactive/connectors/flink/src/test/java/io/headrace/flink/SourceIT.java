@@ -1,0 +1,265 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.flink;
+
+import static io.headrace.connector.Seconds.nextSecond;
+import static io.headrace.flink.Jobs.PATIENCE_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.headrace.client.ReaderGroupConfiguration;
+import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamName;
+import io.headrace.connector.Logged;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import javax.tools.ToolProvider;
+import org.apache.flink.api.common.RuntimeExecutionMode;
+import org.apache.flink.api.common.eventtime.WatermarkStrategy;
+import org.apache.flink.api.common.functions.MapFunction;
+import org.apache.flink.api.common.serialization.AbstractDeserializationSchema;
+import org.apache.flink.configuration.CheckpointingOptions;
+import org.apache.flink.configuration.Configuration;
+import org.apache.flink.core.execution.JobClient;
+import org.apache.flink.streaming.api.datastream.DataStream;
+import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Where jobs begin and end, which streams they find, and what they tell of it. */
+final class SourceIT extends SourceJobs {
+
+    @Test
+    void boundedJobsEnd() throws Exception {
+        StreamName stream = stream("a", 3);
+        write(stream, 5);
+        scale(stream, 2);
+        write(stream, 5);
+        String cut = admin.tail(stream).blockingGet().toText();
+        scale(stream, 1);
+        write(stream, 5);
+        client.readerGroups(scope)
+                .create("group", ReaderGroupConfiguration.of(stream))
+                .ignoreElement()
+                .blockingAwait();
+        StreamExecutionEnvironment env = environment("");
+        env.setParallelism(4);
+        List<HeadraceSource<String>> sources = List.of(
+                source(stream).boundedBy(StoppingPosition.latest()).build(),
+                source(stream).boundedBy(StoppingPosition.cuts(cut)).build(),
+                source(stream)
+                        .startingAt(StartingPosition.cuts(cut))
+                        .boundedBy(StoppingPosition.time(Instant.now().plusSeconds(3600)))
+                        .build(),
+                source(stream)
+                        .startingAt(StartingPosition.group(scope + "/group"))
+                        .boundedBy(StoppingPosition.latest())
+                        .build(),
+                source(stream)
+                        .startingAt(StartingPosition.latest())
+                        .boundedBy(StoppingPosition.latest())
+                        .build());
+        DataStream<String> all = env.fromData("begun");
+        for (int i = 0; i < sources.size(); i++) {
+            String name = "source" + i;
+            all = all.union(env.fromSource(sources.get(i), WatermarkStrategy.noWatermarks(), name)
+                    .map(event -> name));
+        }
+        List<String> names = all.executeAndCollect(10_000);
+        assertThat(IntStream.range(0, sources.size()).map(i -> Collections.frequency(names, "source" + i)))
+                .containsExactly(15 * KEYS, 10 * KEYS, 5 * KEYS, 15 * KEYS, 0);
+    }
+
+    @Test
+    void aBatchJobReadsFromOneTimeToAnother() throws Exception {
+        StreamName stream = stream("a", 2);
+        write(stream, 1);
+        Instant from = nextSecond();
+        write(stream, 2);
+        Instant until = nextSecond();
+        write(stream, 4);
+        StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment()
+                .setRuntimeMode(RuntimeExecutionMode.BATCH)
+                .setParallelism(3);
+        HeadraceSource<String> source = source(stream)
+                .startingAt(StartingPosition.time(from))
+                .boundedBy(StoppingPosition.time(until))
+                .build();
+        assertThat(env.fromSource(source, WatermarkStrategy.noWatermarks(), "source")
+                        .keyBy(event -> event)
+                        .map(event -> event)
+                        .executeAndCollect(1000))
+                .hasSize(2 * KEYS)
+                .allMatch(event -> event.endsWith("/1") || event.endsWith("/2"));
+    }
+
+    /** The job that the documentation prints, with the output that it prints. */
+    @Test
+    void aJobRunsAsPrinted(@TempDir Path classes) throws Exception {
+        admin.createScope("demo").ignoreElement().blockingAwait();
+        StreamName words = new StreamName("demo", "words");
+        admin.createStream(words, StreamConfiguration.fixed(1)).ignoreElement().blockingAwait();
+        List.of("to", "be", "or", "not").forEach(word -> write(words, word));
+        Path root = Path.of("../../..");
+        Path job = root.resolve("client-reactive/examples/flink/ReadWords.java");
+        int compiled = ToolProvider.getSystemJavaCompiler()
+                .run(null, null, null, "-proc:none", "-d", classes.toString(), job.toString());
+        assertThat(compiled).isZero();
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        PrintStream before = System.out;
+        System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
+        try (URLClassLoader loader =
+                new URLClassLoader(new URL[] {classes.toUri().toURL()})) {
+            loader.loadClass("ReadWords").getMethod("main", String[].class).invoke(null, (Object)
+                    new String[] {server.controller()});
+        } finally {
+            System.setOut(before);
+        }
+        String source = Files.readString(job);
+        assertThat(Files.readString(root.resolve("docs/flink.md")))
+                .contains("```java\n" + source.substring(source.indexOf("public class")) + "```\n")
+                .contains("words.jar\n" + output.toString(StandardCharsets.UTF_8) + "```\n");
+    }
+
+    /** Fails with the first event that it sees. */
+    private static final class FailOnce implements MapFunction<String, String> {
+        private static final long serialVersionUID = 1L;
+        private static final Set<String> FAILED = ConcurrentHashMap.newKeySet();
+
+        private final String name;
+
+        FailOnce(String name) {
+            this.name = name;
+        }
+
+        @Override
+        public String map(String record) {
+            if (FAILED.add(name)) {
+                new Kept(name + "-first").map(record);
+                throw new IllegalStateException("as the test wants it");
+            }
+            return record;
+        }
+    }
+
+    @Test
+    void nothingIsSkippedIfTheJobFailsBeforeItsFirstCheckpoint() throws Exception {
+        StreamName stream = stream("a", 1);
+        write(stream, 1);
+        Configuration settings = settings("");
+        settings.set(CheckpointingOptions.CHECKPOINTING_INTERVAL, Duration.ofHours(1));
+        StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment(settings);
+        env.setParallelism(1);
+        env.fromSource(
+                        source(stream).startingAt(StartingPosition.latest()).build(),
+                        WatermarkStrategy.noWatermarks(),
+                        "source")
+                .map(new FailOnce(scope))
+                .map(new Kept(scope))
+                .sinkTo(new DiscardingSink<>());
+        start(env);
+        eventually(() -> {
+            write(stream, 1);
+            return !Kept.of(scope).isEmpty();
+        });
+        assertThat(Kept.of(scope).get(0)).isEqualTo(Kept.of(scope + "-first").get(0));
+    }
+
+    @Test
+    void newStreamsOfAPatternAreReadFromTheirBeginningAndOnce() throws Exception {
+        StreamName first = stream("found-1", 1);
+        write(first, "before/0");
+        HeadraceSourceBuilder<String> source = source(first)
+                .streams()
+                .streamPattern(scope + "/found-.*")
+                .startingAt(StartingPosition.latest())
+                .discoveryInterval(Duration.ofMillis(100));
+        JobClient job;
+        try (Logged logged = new Logged()) {
+            job = start(source, 2, "");
+            eventually(() -> logged.text().contains("Beginning to read " + first));
+        }
+        write(stream("other", 1), "other/0");
+        write(first, 5);
+        awaitAll();
+        write(stream("found-2", 3), 5);
+        awaitAll();
+        String savepoint = stopWhenRunning(job);
+        // This one certainly has events before the job finds it.
+        write(stream("found-3", 2), 5);
+        job = start(source, 3, savepoint);
+        awaitAll();
+        write(first, 5);
+        awaitAll();
+        stopWhenRunning(job);
+        awaitAll();
+    }
+
+    /** Lets nothing pass until the test does. */
+    private static final class Gate implements MapFunction<String, String> {
+        private static final long serialVersionUID = 1L;
+        private static final CountDownLatch OPENED = new CountDownLatch(1);
+
+        @Override
+        public String map(String record) throws InterruptedException {
+            OPENED.await();
+            return record;
+        }
+    }
+
+    @Test
+    void whatWasNotReadIsPending() throws Exception {
+        StreamName stream = stream("a", 1);
+        // More than waits between the client and the task.
+        write(stream, "x".repeat(100_000), 160);
+        StreamExecutionEnvironment env = environment("");
+        env.setParallelism(1);
+        env.fromSource(source(stream).build(), WatermarkStrategy.noWatermarks(), "source")
+                .map(new Gate())
+                .sinkTo(new DiscardingSink<>());
+        JobClient job = start(env);
+        eventually(() -> metrics.sum(job, "pendingBytes") > 0);
+        assertThat(metrics.sum(job, "pendingBytes")).isBetween(length(stream) / 2, length(stream));
+        assertThat(metrics.sum(job, "pendingRecords")).isPositive();
+        Gate.OPENED.countDown();
+        eventually(() -> metrics.sum(job, "pendingBytes") == 0);
+        eventually(() -> metrics.sum(job, "numBytesIn") >= length(stream));
+    }
+
+    private static final class Unreadable extends AbstractDeserializationSchema<String> {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public String deserialize(byte[] event) throws IOException {
+            throw new IOException("as the test wants it");
+        }
+    }
+
+    @Test
+    void anEventThatCannotBeReadIsNamedAndCounted() throws Exception {
+        StreamName stream = stream("a", 1);
+        write(stream, "event");
+        JobClient job = start(source(stream).deserializer(new Unreadable()), 1, "");
+        assertThatThrownBy(() -> job.getJobExecutionResult().get(PATIENCE_SECONDS, TimeUnit.SECONDS))
+                .hasStackTraceContaining("the event at " + stream)
+                .hasStackTraceContaining("cannot be read by the deserializer");
+        // The job has tried twice.
+        assertThat(metrics.sum(job, "numRecordsInErrors")).isEqualTo(2);
+    }
+}

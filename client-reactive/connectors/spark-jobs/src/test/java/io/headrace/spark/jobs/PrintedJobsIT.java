@@ -1,0 +1,127 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.spark.jobs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.connector.HeadraceServer;
+import io.headrace.connector.ProcessTree;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.SparkSession;
+import org.junit.jupiter.api.Test;
+
+/** The commands, statements and programs of {@code docs/spark.md}, one after the other, with the output that the page prints. */
+final class PrintedJobsIT {
+    private static final Path ROOT = Path.of("../../..").toAbsolutePath().normalize();
+    private static final Path DISTRIBUTION = Path.of(System.getProperty("headrace.distribution"));
+    private static final Pattern BLOCK = Pattern.compile("(?s)\n```(\\w*)\n(.*?)```\n");
+    private static final String ADDRESS = "tcp://127.0.0.1:9090";
+
+    private Path folder = Path.of("");
+
+    @Test
+    void jobsDoWhatThePageSays() throws Exception {
+        folder = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "jobs");
+        layOutFiles();
+        List<MatchResult> blocks = BLOCK.matcher(Files.readString(ROOT.resolve("docs/spark.md")))
+                .results()
+                .toList();
+        assertThat(blocks).hasSizeGreaterThan(4);
+        try (HeadraceServer server = HeadraceServer.start(Files.createDirectory(folder.resolve("server")))) {
+            String printed = "";
+            for (MatchResult block : blocks) {
+                String text = block.group(2);
+                switch (block.group(1)) {
+                    case "sql" -> printed = runStatements(text.replace(ADDRESS, server.controller()));
+                    case "java" ->
+                        assertThat(Files.readString(ROOT.resolve("client-reactive/examples/spark/LargeOrders.java")))
+                                .endsWith("\n" + text);
+                    default -> {
+                        if (text.startsWith("$ ")) {
+                            runCommands(text, server);
+                        } else {
+                            assertThat(printed).isEqualTo(text);
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    /** The folder of the page's commands, with Spark as it is installed: the jars of this test, without what is for tests. */
+    private void layOutFiles() throws IOException {
+        Files.createSymbolicLink(folder.resolve("headrace"), DISTRIBUTION.resolve("headrace"));
+        Files.createSymbolicLink(folder.resolve("examples"), ROOT.resolve("examples"));
+        Path jars = Files.createDirectories(folder.resolve("spark/jars"));
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+            Path jar = Path.of(entry);
+            String name = jar.getFileName().toString();
+            if (name.startsWith("headrace-connector-spark-0")) {
+                Files.createSymbolicLink(folder.resolve(name), jar);
+            } else if (name.endsWith(".jar") && !name.startsWith("headrace") && !name.startsWith("logback")) {
+                Files.createSymbolicLink(jars.resolve(name), jar);
+            }
+        }
+    }
+
+    private String runStatements(String statements) throws IOException {
+        StringBuilder printed = new StringBuilder();
+        try (SparkSession spark = SparkSession.builder()
+                .master("local[2]")
+                .config("spark.driver.bindAddress", "127.0.0.1")
+                .config("spark.driver.host", "127.0.0.1")
+                .config("spark.ui.enabled", false)
+                .config("spark.sql.shuffle.partitions", 2)
+                .config("spark.sql.warehouse.dir", folder.resolve("warehouse").toString())
+                .getOrCreate()) {
+            for (String statement : statements.split(";\n", 0)) {
+                for (Row row : spark.sql(statement).collectAsList()) {
+                    printed.append(row.mkString("\t")).append('\n');
+                }
+            }
+        }
+        return printed.toString();
+    }
+
+    /** Each command is one line, and prints the lines up to the next one. */
+    private void runCommands(String session, HeadraceServer server) throws Exception {
+        for (String command : ("\n" + session).split("\n\\$ ", -1)) {
+            if (!command.isBlank()) {
+                String line = command.lines().findFirst().orElseThrow();
+                String expected = command.lines().skip(1).collect(Collectors.joining("\n"));
+                assertThat(run(line, server)).as(line).isEqualTo(expected);
+            }
+        }
+    }
+
+    private String run(String line, HeadraceServer server) throws Exception {
+        Path output = folder.resolve("output");
+        Path errors = folder.resolve("errors");
+        String command = line.startsWith("java ") ? line + " " + server.controller() : line;
+        ProcessBuilder builder = new ProcessBuilder("bash", "-c", command)
+                .directory(folder.toFile())
+                .redirectOutput(output.toFile())
+                .redirectError(errors.toFile());
+        builder.environment().put("SPARK_HOME", folder.resolve("spark").toString());
+        builder.environment().put("SPARK_LOCAL_IP", "127.0.0.1");
+        builder.environment().put("HEADRACE_CONTROLLER", server.controller().substring("tcp://".length()));
+        Process process = builder.start();
+        try {
+            assertThat(process.waitFor(2, TimeUnit.MINUTES))
+                    .as("%s has ended", line)
+                    .isTrue();
+            assertThat(process.exitValue()).as(Files.readString(errors)).isZero();
+            return Files.readString(output).strip();
+        } finally {
+            ProcessTree.kill(process);
+        }
+    }
+}
