@@ -479,7 +479,7 @@
         <test.tags>any() | none()</test.tags>
       </properties>
     </profile>
-    <!-- What a release consists of: see docs/releases.md. -->
+    <!-- What a release consists of: see docs/reference/releases.md. -->
     <profile>
       <id>release</id>
       <modules>

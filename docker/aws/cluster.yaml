@@ -1,5 +1,5 @@
 # A Headrace cluster on AWS: three machines in three zones, each with a ZooKeeper server, a bookie and a node. Any one may fail.
-# docs/aws.md says how to start it, and what it costs.
+# docs/operations/aws.md says how to start it, and what it costs.
 #
 # "docker/test aws-cluster" checks this template with AWS's own validator, creates it in an emulator, boots its three instances with the
 # real cloud-init and systemd, loses one, updates the stack and replaces one, loses a disk, and removes the stack. Untested are an update

@@ -1,4 +1,4 @@
-# One Headrace server on AWS. docs/aws.md says how to start it, and what it costs.
+# One Headrace server on AWS. docs/operations/aws.md says how to start it, and what it costs.
 #
 # docker/test checks this template with AWS's own validator, creates it in an emulator, and boots its instance with the real
 # cloud-init and systemd, updates the stack, and boots the next one. "docker/test aws-recovery" starts a stack on a copy of another's

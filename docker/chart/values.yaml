@@ -1,4 +1,4 @@
-# One server, or a cluster, for programs in the same Kubernetes cluster or outside. docs/kubernetes.md says how to start and upgrade them.
+# One server, or a cluster, for programs in the same Kubernetes cluster or outside. docs/operations/kubernetes.md says how to start and upgrade them.
 #
 # Each build checks the chart: Helm's lint, all templates, and every field of the manifests. docker/test runs the pod of one server with
 # its rights and volumes. docker/test helm runs a server and a cluster in Kubernetes 1.34 on three test hosts. Untested are the storage
@@ -26,7 +26,7 @@ cluster:
   tier2: ""
   # A secret with variables for the nodes, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, unless serviceAccount has a role.
   tier2Secret: ""
-  # An image of their own is for upgrades, which replace one part after the other: see docs/kubernetes.md.
+  # An image of their own is for upgrades, which replace one part after the other: see docs/operations/kubernetes.md.
   zookeeper: {servers: 3, image: "", disk: 5Gi, resources: {requests: {cpu: 250m, memory: 2Gi}, limits: {memory: 2Gi}}}
   bookies: {count: 3, image: "", disk: 100Gi, resources: {requests: {cpu: "1", memory: 3Gi}, limits: {memory: 3Gi}}}
   nodes: {count: 3, disk: 20Gi, resources: {requests: {cpu: "1", memory: 3Gi}, limits: {memory: 3Gi}}}

@@ -137,9 +137,9 @@ administrator() {
   export HEADRACE_CONTROLLER=$1 HEADRACE_USER=admin HEADRACE_PASSWORD_FILE=/root/admin-password HEADRACE_TRUST=/root/authority.pem
 }
 
-# printed TEXT [SCRIPT OF SED]   the blocks of commands in docs/aws.md that have a text, with what a user fills in
+# printed TEXT [SCRIPT OF SED]   the blocks of commands in docs/operations/aws.md that have a text, with what a user fills in
 printed() {
-  awk -v RS= -v text="$1" '/^    / && index($0, text) { print; found = 1 } END { exit !found }' /source/docs/aws.md |
+  awk -v RS= -v text="$1" '/^    / && index($0, text) { print; found = 1 } END { exit !found }' /source/docs/operations/aws.md |
     sed -e "s/vpc-…/$vpc/; s/subnet-…/${subnets%%,*}/; s/eu-west-1/$AWS_DEFAULT_REGION/" \
       -e "s|Release=[^ ]*|Release=s3://releases/headrace.tar.gz|; s/Sha256=…/Sha256=$checksum/" -e "${2:-}"
 }

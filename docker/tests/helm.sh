@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Starts Kubernetes, with images of the last version and of this one, for the commands of docs/kubernetes.md. Sourced.
+# Starts Kubernetes, with images of the last version and of this one, for the commands of docs/operations/kubernetes.md. Sourced.
 . /source/docker/tests/kubernetes.sh
 finish() {
   kubectl get pods -o wide
@@ -8,7 +8,7 @@ finish() {
 }
 
 # section TITLE   runs its commands
-section() { eval "$(sed -n "/^## $1\$/,/^## /s/^    //p" /source/docs/kubernetes.md)"; }
+section() { eval "$(sed -n "/^## $1\$/,/^## /s/^    //p" /source/docs/operations/kubernetes.md)"; }
 headrace() { /images/headrace/headrace "$@"; }
 helm() { command helm "$@" --values /root/small.yaml --timeout 10m; }
 cat >/root/small.yaml <<END

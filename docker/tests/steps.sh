@@ -108,11 +108,11 @@ written() {
   echo "wrote up to $next; the slowest acknowledgement took $slowest"
 }
 
-# balancer HOST:PORT HOST:PORT:HTTP_PORT...   starts a load balancer at the first address, as docs/runbooks.md has it, for controllers at the others
+# balancer HOST:PORT HOST:PORT:HTTP_PORT...   starts a load balancer at the first address, as docs/operations/runbooks.md has it, for controllers at the others
 balancer() {
   local node
   {
-    sed -n '/^    listen controllers/,/^      default-server/p' /source/docs/runbooks.md | sed "s/bind .*/bind $1/"
+    sed -n '/^    listen controllers/,/^      default-server/p' /source/docs/operations/runbooks.md | sed "s/bind .*/bind $1/"
     for node in "${@:2}"; do echo "server ${node//:/-} ${node%:*} port ${node##*:}"; done
   } >/root/haproxy.cfg
   haproxy -db -f /root/haproxy.cfg >/out/balancer.log 2>&1 &

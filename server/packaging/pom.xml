@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- mvn -Prelease package -DskipTests: what users download, in server/packaging/target/release. docs/releases.md says more. -->
+<!-- mvn -Prelease package -DskipTests: what users download, in server/packaging/target/release. docs/reference/releases.md says more. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>

@@ -9,7 +9,7 @@
   </parent>
   <artifactId>headrace-connector-spark-jobs</artifactId>
   <name>Headrace Jobs in Spark</name>
-  <description>Runs what docs/spark.md prints, and jobs beside other programs, on the oldest Spark that the connector is for, with the jar as users have it.</description>
+  <description>Runs what docs/guides/spark.md prints, and jobs beside other programs, on the oldest Spark that the connector is for, with the jar as users have it.</description>
 
   <properties>
     <spark.version>4.1.4</spark.version>

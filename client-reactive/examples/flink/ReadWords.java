@@ -6,7 +6,7 @@ import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.serialization.SimpleStringSchema;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
-/** Reads what is in a stream now. See docs/flink.md. */
+/** Reads what is in a stream now. See docs/guides/flink.md. */
 public class ReadWords {
     public static void main(String[] args) throws Exception {
         HeadraceSource<String> words = HeadraceSource.<String>builder()

@@ -3,7 +3,7 @@
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.Trigger;
 
-/** Copies large orders to a stream of their own, each once: docs/spark.md. */
+/** Copies large orders to a stream of their own, each once: docs/guides/spark.md. */
 public class LargeOrders {
     public static void main(String[] args) throws Exception {
         String controller = args.length > 0 ? args[0] : "tcp://127.0.0.1:9090";

@@ -61,7 +61,7 @@ final class ChartTest {
         assertThat(only(manifests, V1PodDisruptionBudget.class)).hasSize(3);
     }
 
-    /** The steps of docs/kubernetes.md. Nothing is acknowledged while a bookie and ZooKeeper are away at the same time. */
+    /** The steps of docs/operations/kubernetes.md. Nothing is acknowledged while a bookie and ZooKeeper are away at the same time. */
     @Test
     void anUpgradeReplacesOnePartAfterTheOther() {
         List<V1StatefulSet> before = parts("old", "", "");

@@ -50,7 +50,7 @@ final class DocumentationTest {
 
     private static List<Path> pages() throws IOException {
         List<Path> pages = new ArrayList<>();
-        for (String folder : List.of("", "docs", "benchmarks", "compatibility", "conf", "findings")) {
+        for (String folder : List.of("", "docs", "docs/guides", "docs/operations", "docs/reference", "benchmarks", "server/compatibility", "server/conf", "findings")) {
             try (Stream<Path> files = Files.list(ROOT.resolve(folder))) {
                 files.filter(file -> file.toString().endsWith(".md")).forEach(pages::add);
             }

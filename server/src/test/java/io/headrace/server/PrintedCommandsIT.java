@@ -45,7 +45,9 @@ final class PrintedCommandsIT {
     private record Command(String text, String output) {}
 
     @ParameterizedTest
-    @ValueSource(strings = {"command-line.md", "http.md", "mirror.md", "operations.md"})
+    @ValueSource(
+            strings = {"reference/command-line.md", "guides/http.md", "guides/mirror.md", "operations/administration.md"
+            })
     void commandsPrintWhatThePageSays(String page) throws Exception {
         Files.createSymbolicLink(
                 folder.resolve("headrace"),

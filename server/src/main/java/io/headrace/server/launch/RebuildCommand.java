@@ -35,7 +35,7 @@ final class RebuildCommand {
                 .description(
                         ABOUT,
                         "This is the last resort when a log or ZooKeeper's data is permanently lost: each rebuilt partition returns to its newest checkpoint."
-                                + " No data is deleted from the storage. Stop all clients and nodes first. For a whole cluster, also start ZooKeeper and the bookies with empty directories. See docs/disaster-recovery.md.");
+                                + " No data is deleted from the storage. Stop all clients and nodes first. For a whole cluster, also start ZooKeeper and the bookies with empty directories. See docs/operations/disaster-recovery.md.");
         return command.addOption(OptionSpec.builder(PARTITION)
                         .type(List.class)
                         .auxiliaryTypes(String.class)

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The programs that the documentation prints, with the output that it prints. */
 final class PrintedProgramsTest extends ClientTest {
     private static final Path ROOT = Path.of("..");
-    private static final Path CLIENTS = ROOT.resolve("docs/clients.md");
+    private static final Path CLIENTS = ROOT.resolve("docs/guides/clients.md");
     private static final Path README = ROOT.resolve("README.md");
 
     @TempDir

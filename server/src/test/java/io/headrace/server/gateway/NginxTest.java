@@ -129,7 +129,7 @@ final class NginxTest extends GatewayTest {
     @Test
     void allWorksWithThePrintedSettings() throws Exception {
         createStream("a", 1);
-        Matcher printed = PRINTED.matcher(Files.readString(Path.of("../docs/proxies.md")));
+        Matcher printed = PRINTED.matcher(Files.readString(Path.of("../docs/operations/proxies.md")));
         assertThat(printed.find()).isTrue();
         assertThat(printed.group(1)).contains(LISTEN, "http://127.0.0.1:10081;");
         try (Nginx nginx = start(printed.group(1).replace("http://127.0.0.1:10081;", server.http() + ";"))) {

@@ -188,7 +188,7 @@ final class ClusterRebuildTest {
         cluster.checkpointAndStopNodes();
         loseZooKeeperAndBookies();
 
-        String page = Files.readString(Path.of("../docs/disaster-recovery.md"));
+        String page = Files.readString(Path.of("../docs/operations/disaster-recovery.md"));
         List<MatchResult> commands = Pattern.compile("(?m)^\\$ headrace (.*)\n((?:(?![$`]).*\n)*)")
                 .matcher(page)
                 .results()

@@ -132,7 +132,7 @@ final class SourceIT extends SourceJobs {
             System.setOut(before);
         }
         String source = Files.readString(job);
-        assertThat(Files.readString(root.resolve("docs/flink.md")))
+        assertThat(Files.readString(root.resolve("docs/guides/flink.md")))
                 .contains("```java\n" + source.substring(source.indexOf("public class")) + "```\n")
                 .contains("words.jar\n" + output.toString(StandardCharsets.UTF_8) + "```\n");
     }

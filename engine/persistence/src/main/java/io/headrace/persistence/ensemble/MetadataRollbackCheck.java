@@ -88,6 +88,6 @@ final class MetadataRollbackCheck {
                 "ZooKeeper was wiped or restored from an older copy than the bookie's data in " + directory
                         + " (" + evidence
                         + "); no ledger has been deleted: start ZooKeeper with its current data, or rebuild the"
-                        + " cluster from long-term storage with empty bookies (docs/disaster-recovery.md)");
+                        + " cluster from long-term storage with empty bookies (docs/operations/disaster-recovery.md)");
     }
 }

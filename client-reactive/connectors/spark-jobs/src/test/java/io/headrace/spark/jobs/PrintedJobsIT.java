@@ -18,7 +18,7 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.Test;
 
-/** The commands, statements and programs of {@code docs/spark.md}, one after the other, with the output that the page prints. */
+/** The commands, statements and programs of {@code docs/guides/spark.md}, one after the other, with the output that the page prints. */
 final class PrintedJobsIT {
     private static final Path ROOT = Path.of("../../..").toAbsolutePath().normalize();
     private static final Path DISTRIBUTION = Path.of(System.getProperty("headrace.distribution"));
@@ -31,7 +31,7 @@ final class PrintedJobsIT {
     void jobsDoWhatThePageSays() throws Exception {
         folder = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "jobs");
         layOutFiles();
-        List<MatchResult> blocks = BLOCK.matcher(Files.readString(ROOT.resolve("docs/spark.md")))
+        List<MatchResult> blocks = BLOCK.matcher(Files.readString(ROOT.resolve("docs/guides/spark.md")))
                 .results()
                 .toList();
         assertThat(blocks).hasSizeGreaterThan(4);
