@@ -13,11 +13,13 @@ import com.fasterxml.jackson.databind.KeyDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.PropertyName;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.cfg.MapperConfig;
 import com.fasterxml.jackson.databind.deser.std.StdScalarDeserializer;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
+import com.fasterxml.jackson.databind.introspect.AnnotatedField;
 import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import com.fasterxml.jackson.databind.jsontype.NamedType;
 import com.fasterxml.jackson.databind.jsontype.TypeResolverBuilder;
@@ -25,6 +27,7 @@ import com.fasterxml.jackson.databind.jsontype.impl.StdTypeResolverBuilder;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.StdScalarSerializer;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import io.headrace.engine.codec.WireName;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.netty.buffer.ByteBuf;
@@ -32,7 +35,9 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serialises commands and replies between nodes: CBOR (RFC 8949) of the records' components by name, with the type's
@@ -117,8 +122,43 @@ final class CommandFormat<T> {
                     collect(permitted, types);
                 }
             } else {
-                types.add(new NamedType(type));
+                types.add(new NamedType(type, typeId(type)));
             }
+        }
+
+        private static String typeId(Class<?> type) {
+            WireName pinned = type.getAnnotation(WireName.class);
+            String name = pinned == null ? type.getSimpleName() : pinned.value();
+            return type.isMemberClass() ? typeId(type.getEnclosingClass()) + "$" + name : name;
+        }
+
+        @Override
+        public String findTypeName(AnnotatedClass type) {
+            return typeId(type.getRawType());
+        }
+
+        @Override
+        public @Nullable PropertyName findNameForSerialization(Annotated component) {
+            WireName pinned = component.getAnnotation(WireName.class);
+            return pinned == null ? null : new PropertyName(pinned.value());
+        }
+
+        @Override
+        public @Nullable PropertyName findNameForDeserialization(Annotated component) {
+            return findNameForSerialization(component);
+        }
+
+        @Override
+        public String[] findEnumValues(
+                MapperConfig<?> config, AnnotatedClass type, Enum<?>[] constants, String[] names) {
+            List<String> javaNames = Arrays.stream(constants).map(Enum::name).toList();
+            for (AnnotatedField field : type.fields()) {
+                WireName pinned = field.getAnnotation(WireName.class);
+                if (pinned != null) {
+                    names[javaNames.indexOf(field.getName())] = pinned.value();
+                }
+            }
+            return names;
         }
     }
 
