@@ -1,6 +1,6 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// Makes the files that the server has in its jar. The same sources always make the same files.
+// Builds the bundle packaged in the server JAR. The build is reproducible.
 
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { build } from 'esbuild'
@@ -23,16 +23,16 @@ export const options = {
   }
 }
 
-/** What the bundle has of others. */
-const OTHERS = ['preact', 'uplot']
+/** Third-party packages in the bundle. */
+const BUNDLED_PACKAGES = ['preact', 'uplot']
 
 async function licences() {
-  const texts = await Promise.all(OTHERS.map(async name => {
+  const texts = await Promise.all(BUNDLED_PACKAGES.map(async name => {
     const { version, homepage } = JSON.parse(await readFile(new URL(`node_modules/${name}/package.json`, home)))
     const text = await readFile(new URL(`node_modules/${name}/LICENSE`, home), 'utf8')
     return `${name} ${version}${homepage ? `, ${homepage}` : ''}\n\n${text.trim()}\n`
   }))
-  return ['The console of Headrace is licensed under the Apache License, Version 2.0. It contains:\n', ...texts]
+  return ['The Headrace console is licensed under the Apache License, Version 2.0. It contains:\n', ...texts]
     .join('\n----------------------------------------\n\n')
 }
 

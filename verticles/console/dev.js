@@ -1,6 +1,6 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// Serves the console as it is now, and hands everything else to a server: npm run dev [http://127.0.0.1:10081]
+// Serves the console from source and proxies all other requests: npm run dev [http://127.0.0.1:10081]
 
 import { mkdtemp, readFile } from 'node:fs/promises'
 import { createServer, request } from 'node:http'
@@ -15,12 +15,12 @@ const TYPES = { html: 'text/html', js: 'text/javascript', css: 'text/css', svg: 
 const server = new URL(process.argv[2] ?? 'http://127.0.0.1:10081')
 const built = pathToFileURL(`${await mkdtemp(join(tmpdir(), 'console-'))}/`)
 
-/** The server answers only pages that it thinks are its own. */
+/** Rewrites Host and Origin because the server rejects cross-origin requests. */
 const forward = ({ url, method, headers }) =>
   request(new URL(url, server), { method, headers: { ...headers, host: server.host, origin: server.origin } })
 
-async function answer(asked, response) {
-  const name = asked.url === '/' ? 'index.html' : asked.url.match(/^\/console\/([a-z]+\.[a-z]+)$/)?.[1]
+async function handle(incoming, response) {
+  const name = incoming.url === '/' ? 'index.html' : incoming.url.match(/^\/console\/([a-z]+\.[a-z]+)$/)?.[1]
   if (name) {
     if (name === 'index.html') {
       await buildTo(built)
@@ -29,18 +29,18 @@ async function answer(asked, response) {
     response.end(await readFile(new URL(name, built)))
     return
   }
-  const call = forward(asked)
+  const call = forward(incoming)
   call.on('response', from => {
     response.writeHead(from.statusCode, from.headers)
     from.pipe(response)
   })
   call.on('error', error => response.writeHead(502).end(String(error)))
-  asked.pipe(call)
+  incoming.pipe(call)
 }
 
-createServer((asked, response) => answer(asked, response).catch(error => response.writeHead(500).end(String(error))))
-  .on('upgrade', (asked, socket) => {
-    const call = forward(asked)
+createServer((incoming, response) => handle(incoming, response).catch(error => response.writeHead(500).end(String(error))))
+  .on('upgrade', (incoming, socket) => {
+    const call = forward(incoming)
     call.on('upgrade', (from, other, head) => {
       const lines = Object.entries(from.headers).map(([name, value]) => `${name}: ${value}`)
       socket.write(['HTTP/1.1 101 Switching Protocols', ...lines, '', ''].join('\r\n'))
@@ -52,4 +52,4 @@ createServer((asked, response) => answer(asked, response).catch(error => respons
     call.on('error', () => socket.destroy())
     call.end()
   })
-  .listen(PORT, '127.0.0.1', () => console.log(`http://127.0.0.1:${PORT}/ with the data of ${server}`))
+  .listen(PORT, '127.0.0.1', () => console.log(`http://127.0.0.1:${PORT}/ proxying to ${server}`))

@@ -1,41 +1,41 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// Who may do what, and who did what.
+// Accounts, permissions and the audit log.
 
 import { useState } from 'preact/hooks'
-import { useAsked } from './asked.js'
+import { usePolling } from './polling.js'
 import { newest, WINDOWS_SECONDS } from './newest.js'
-import { Commands, Field, Form, More, Table, Title, Waiting } from './parts.jsx'
+import { Commands, Field, Form, Collapsible, Table, Title, Loader } from './components.jsx'
 import { get, post, put, remove, streamPath, withQuery } from './server.js'
-import { moment } from './units.js'
+import { formatTime } from './units.js'
 
-const SHOWN = 200
+const MAX_SHOWN = 200
 
-/** The server looks at its accounts each second, and takes what has not changed since the look before. */
-const COUNTS_MILLIS = 2100
+/** The server polls the accounts file every second and loads it once it is unchanged between two polls. */
+const RELOAD_DELAY_MILLIS = 2100
 
-/** The newest events of the last day, the newest first. */
+/** Returns the latest audit events of the last day, newest first. */
 async function audit() {
-  const found = await newest(`${streamPath('_system', 'audit')}/events`, SHOWN, WINDOWS_SECONDS)
-  return { ...found, events: found.events.slice(-SHOWN).map(event => ({ ...JSON.parse(event.text), position: event.position })).reverse() }
+  const found = await newest(`${streamPath('_system', 'audit')}/events`, MAX_SHOWN, WINDOWS_SECONDS)
+  return { ...found, events: found.events.slice(-MAX_SHOWN).map(event => ({ ...JSON.parse(event.text), position: event.position })).reverse() }
 }
 
-const what = event => ({
+const describeAction = event => ({
   login: () => 'logged in',
-  'login-refused': () => `could not log in: ${event.reason}`,
-  refused: () => `may not ${event.operation}: needs ${event.needed} on ${event.resource}, has ${event.present}`,
+  'login-refused': () => `login failed: ${event.reason}`,
+  refused: () => `denied ${event.operation}: requires ${event.needed} on ${event.resource}, has ${event.present}`,
   'in-doubt': () => `${event.operation} ${event.resource}, outcome unknown`,
-  changed: () => `${event.operation} ${event.resource}${event.face === 'files' ? ', in a file' : ''}`
+  changed: () => `${event.operation} ${event.resource}${event.face === 'files' ? ', by file edit' : ''}`
 }[event.event] ?? (() => event.event))()
 
-/** Resources by what they are, with the patterns that name them. */
+/** Resource types with their labels and resource patterns. */
 const KINDS = {
   stream: ['a stream', place => [`prn::/scope:${place.replace('/', '/stream:')}`]],
   group: ['a reader group', place => [`prn::/scope:${place.replace('/', '/reader-group:')}`]],
   table: ['a table', place => [`prn::/scope:${place.replace('/', '/key-value-table:')}`]],
-  scope: ['a scope, with all in it', place => [`prn::/scope:${place}`, `prn::/scope:${place}/*`]],
+  scope: ['a scope and its contents', place => [`prn::/scope:${place}`, `prn::/scope:${place}/*`]],
   all: ['everything', () => ['prn::*']],
-  pattern: ['what a pattern names', place => [place]]
+  pattern: ['a custom pattern', place => [place]]
 }
 const PLACES = { scope: ['Scope', ''], pattern: ['Pattern', 'prn::/scope:plant/stream:raw-*'] }
 
@@ -45,43 +45,43 @@ const Users = ({ of }) => <Field label="User" name="user">{of.map(user => <optio
 
 const NewPassword = () => <Field label="Password" name="password" type="password" autocomplete="new-password" required />
 
-function Grant({ users, again }) {
+function Grant({ users, refresh }) {
   const [kind, setKind] = useState('stream')
   const [label, placeholder] = PLACES[kind] ?? ['Name', 'SCOPE/NAME']
   return (
-    <Form button="Give permission" action={async ({ user, place, level }, form) => {
+    <Form button="Grant permission" action={async ({ user, place, level }, form) => {
       for (const resource of KINDS[kind][1](place?.trim())) {
         await put(`${accountPath(user)}/permissions`, { resource, level })
       }
       form.reset()
-      again()
-      return 'Counts within two seconds.'
+      refresh()
+      return 'Takes effect within two seconds.'
     }}>
       <Users of={users} />
-      <Field label="For" value={kind} onChange={event => setKind(event.currentTarget.value)}>
+      <Field label="Resource" value={kind} onChange={event => setKind(event.currentTarget.value)}>
         {Object.entries(KINDS).map(([key, [text]]) => <option key={key} value={key}>{text}</option>)}
       </Field>
       {kind !== 'all' && <Field label={label} name="place" placeholder={placeholder} required pattern={PLACES[kind] ? undefined : '[^/]+/[^/]+'} title="SCOPE/NAME" />}
-      <Field label="May" name="level">
+      <Field label="Access level" name="level">
         <option value="READ">read</option>
-        <option value="READ_UPDATE">read and change</option>
-        <option value="NONE">do nothing</option>
+        <option value="READ_UPDATE">read and update</option>
+        <option value="NONE">none</option>
       </Field>
     </Form>
   )
 }
 
-function Permissions({ user, of, isMe, again }) {
-  return of.length === 0 ? <span class="quiet">nothing</span> : (
+function Permissions({ user, of, isMe, refresh }) {
+  return of.length === 0 ? <span class="quiet">none</span> : (
     <ul class="plain">
       {of.map(one => {
         const [, resource, level] = one.match(/^(.*),(\w+)$/)
         return (
           <li key={one} class="inline">
             <code>{resource} {level}</code>
-            {!isMe && <Form button="Take back" isBad sure={`Take ${level} on ${resource} from ${user}?`} action={async () => {
+            {!isMe && <Form button="Revoke" isCritical confirmation={`Revoke ${level} on ${resource} from ${user}?`} action={async () => {
               await remove(withQuery(`${accountPath(user)}/permissions`, { resource }))
-              again()
+              refresh()
             }} />}
           </li>
         )
@@ -91,81 +91,80 @@ function Permissions({ user, of, isMe, again }) {
 }
 
 function Accounts({ me }) {
-  const asked = useAsked(() => get('/v1/accounts'), ['accounts'], 2000)
-  const again = () => setTimeout(asked.again, COUNTS_MILLIS)
+  const result = usePolling(() => get('/v1/accounts'), ['accounts'], 2000)
+  const refresh = () => setTimeout(result.refresh, RELOAD_DELAY_MILLIS)
   return (
-    <Waiting asked={asked}>{({ accounts, file }) => {
+    <Loader result={result}>{({ accounts, file }) => {
       const users = accounts.map(({ user }) => user)
       return (
         <>
-          <Table caption="Accounts" headings={['user', 'may', '']} rows={accounts.map(({ user, permissions }) => ({
+          <Table caption="Accounts" headings={['user', 'permissions', '']} rows={accounts.map(({ user, permissions }) => ({
             key: user,
             cells: [
               user,
-              <Permissions user={user} of={permissions} isMe={me.principal === `user:${user}`} again={again} />,
-              me.principal !== `user:${user}` && <Form button="Remove" isBad sure={`Remove the account of ${user}? What he has open ends.`} action={async () => {
+              <Permissions user={user} of={permissions} isMe={me.principal === `user:${user}`} refresh={refresh} />,
+              me.principal !== `user:${user}` && <Form button="Remove" isCritical confirmation={`Remove user ${user}? Open sessions and connections will be closed.`} action={async () => {
                 await remove(accountPath(user))
-                again()
+                refresh()
               }} />
             ]
           }))} />
           <p class="quiet">
-            Of several permissions for the same thing the first counts. Nodes of a cluster that do not share their file of accounts need a
-            copy of the new one.
+            If several permissions match a resource, the first applies. Copy the updated accounts file to cluster nodes that do not share it.
           </p>
-          <More title="New user">
+          <Collapsible title="New user">
             <Form button="Add user" action={async ({ name, password }, form) => {
               await post('/v1/accounts', { user: name, password })
               form.reset()
-              again()
-              return `${name} may do nothing yet.`
+              refresh()
+              return `${name} was added with no permissions.`
             }}>
               <Field label="Name" name="name" autocomplete="off" required />
               <NewPassword />
             </Form>
-          </More>
-          <More title="Give a permission"><Grant users={users} again={again} /></More>
-          <More title="Change a password">
+          </Collapsible>
+          <Collapsible title="Grant a permission"><Grant users={users} refresh={refresh} /></Collapsible>
+          <Collapsible title="Change a password">
             <Form button="Change password" action={async ({ user, password }, form) => {
               await put(`${accountPath(user)}/password`, { password })
               form.reset()
-              return 'Counts within two seconds. His sessions end.'
+              return 'Takes effect within two seconds. Existing sessions are closed.'
             }}>
               <Users of={users} />
               <NewPassword />
             </Form>
-          </More>
-          <More title="Where the accounts are"><p>In the file <code>{file}</code> of this server.</p></More>
+          </Collapsible>
+          <Collapsible title="Accounts file"><p>Stored in <code>{file}</code> on this server.</p></Collapsible>
         </>
       )
-    }}</Waiting>
+    }}</Loader>
   )
 }
 
 function Audit() {
-  const asked = useAsked(audit, ['audit'], 10_000)
+  const result = usePolling(audit, ['audit'], 10_000)
   return (
-    <Waiting asked={asked}>{({ events, isAtEnd, lacksOlder }) => (
+    <Loader result={result}>{({ events, isAtEnd, lacksOlder }) => (
       <>
-        {!isAtEnd && <p role="status">These are not the newest: there are too many to read through. <code>./headrace audit</code> shows all.</p>}
-        <Table caption="Who did what" headings={['time', 'who', 'from', 'what']} rows={events.map(event => ({
+        {!isAtEnd && <p role="status">Scan limit reached; the newest entries are not shown. <code>./headrace audit</code> shows the full log.</p>}
+        <Table caption="Audit log" headings={['time', 'user', 'address', 'action']} rows={events.map(event => ({
           key: event.position,
           class: event.event.includes('refused') ? 'refused' : '',
-          cells: [moment(Date.parse(event.time)), (event.principal ?? '–').replace(/^user:/, ''), event.address ?? '–', what(event) + (event.repeated ? ` (${event.repeated} more times)` : '')]
+          cells: [formatTime(Date.parse(event.time)), (event.principal ?? '–').replace(/^user:/, ''), event.address ?? '–', describeAction(event) + (event.repeated ? ` (${event.repeated} more times)` : '')]
         }))} />
-        {isAtEnd && (lacksOlder || events.length === SHOWN) && <p class="quiet">The newest {events.length}. <code>./headrace audit</code> shows all.</p>}
+        {isAtEnd && (lacksOlder || events.length === MAX_SHOWN) && <p class="quiet">Showing the latest {events.length}. <code>./headrace audit</code> shows the full log.</p>}
       </>
-    )}</Waiting>
+    )}</Loader>
   )
 }
 
 export function Access({ me }) {
   return (
     <>
-      <Title aside={`You are ${me.principal.replace(/^user:/, '')}`}>Access</Title>
+      <Title aside={`Logged in as ${me.principal.replace(/^user:/, '')}`}>Access</Title>
       {me.changesAccounts
-        ? <><h2>Accounts</h2><Accounts me={me} /><h2>Who did what in the last day</h2><Audit /></>
-        : <p>Only administrators see the accounts, and who did what.</p>}
+        ? <><h2>Accounts</h2><Accounts me={me} /><h2>Audit log (last 24 hours)</h2><Audit /></>
+        : <p>Only administrators can view accounts and the audit log.</p>}
       <Commands of={['./headrace user add NAME', './headrace user grant NAME prn::/scope:SCOPE/stream:STREAM READ', './headrace user revoke NAME prn::/scope:SCOPE/stream:STREAM', './headrace user password NAME', './headrace audit --since 1h']} />
     </>
   )

@@ -1,6 +1,6 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// The address names the view with all its choices: #/streams/tour/letters/events?from=earliest
+// Hash routing. The URL encodes the view and its options: #/streams/tour/letters/events?from=earliest
 
 import { useEffect, useState } from 'preact/hooks'
 
@@ -19,7 +19,7 @@ export function address(parts, query = {}) {
 
 export const go = (parts, query) => { location.hash = address(parts, query) }
 
-/** Changes choices of the present view. Going back leads to the view before, not to each choice. */
+/** Updates the current view's query parameters without adding a browser history entry. */
 export function choose(changes) {
   const { parts, query } = read()
   history.replaceState(null, '', address(parts, { ...query, ...changes }))
@@ -31,7 +31,7 @@ export function useAddress() {
   useEffect(() => {
     const change = () => set(read())
     addEventListener('hashchange', change)
-    // It may have changed before anybody listened.
+    // The hash may have changed before the listener was registered.
     change()
     return () => removeEventListener('hashchange', change)
   }, [])

@@ -1,12 +1,12 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// Decodes the binary format of Avro, by https://avro.apache.org/docs/1.12.0/specification/
+// Avro binary decoder; see https://avro.apache.org/docs/1.12.0/specification
 
 const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string']
 
 const hex = bytes => Array.from(bytes, one => one.toString(16).padStart(2, '0')).join('')
 
-/** Makes a function from bytes to a value. Throws if the schema is none. */
+/** Compiles a schema into a decoder function. Throws if the schema is invalid. */
 export function avro(schema) {
   const named = new Map()
 
@@ -16,7 +16,7 @@ export function avro(schema) {
       return input => {
         const branch = branches[input.int()]
         if (!branch) {
-          throw new Error('The event does not fit the schema: it has an unknown branch of a union.')
+          throw new Error('The event does not match the schema: unknown union branch.')
         }
         return branch(input)
       }
@@ -27,9 +27,9 @@ export function avro(schema) {
       }
       const full = type.includes('.') || !space ? type : `${space}.${type}`
       if (!named.has(full) && !named.has(type)) {
-        throw new Error(`The schema names a type that it does not define: ${type}`)
+        throw new Error(`The schema references an undefined type: ${type}`)
       }
-      // It may be the one that is being compiled.
+      // Resolve lazily, because the type may be recursive.
       return input => (named.get(full) ?? named.get(type))(input)
     }
     const own = type.namespace ?? (type.name?.includes('.') ? type.name.replace(/\.[^.]*$/, '') : space)
@@ -64,7 +64,7 @@ export function avro(schema) {
     const input = new Input(bytes)
     const value = read(input)
     if (input.at !== bytes.length) {
-      throw new Error(`The event does not fit the schema: ${bytes.length - input.at} bytes are left.`)
+      throw new Error(`The event does not match the schema: ${bytes.length - input.at} trailing bytes.`)
     }
     return value
   }
@@ -79,7 +79,7 @@ class Input {
 
   take(length) {
     if (length < 0 || this.at + length > this.data.length) {
-      throw new Error('The event does not fit the schema: it is too short.')
+      throw new Error('The event does not match the schema: unexpected end of data.')
     }
     this.at += length
     return this.data.subarray(this.at - length, this.at)
@@ -114,7 +114,7 @@ class Input {
         this.long()
       }
       if (Math.abs(count) > this.data.length) {
-        throw new Error('The event does not fit the schema: it has too many elements.')
+        throw new Error('The event does not match the schema: too many elements.')
       }
       for (let i = 0; i < Math.abs(count); i++) {
         all.push(element())

@@ -1,19 +1,19 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// How the segments of a stream came and went, and why.
+// Derives a stream's splits and merges, with their reasons, from its epochs.
 
 import { count, seconds } from './units.js'
 
-/** Bounds that differ by less are the same one. */
-const SAME = 1e-9
+/** Tolerance for comparing key range bounds. */
+const EPSILON = 1e-9
 
 const nameOf = ({ number, epoch }) => `${number}.#epoch.${epoch}`
 
-/** The number of a segment, which is what people tell them apart by. */
+/** Returns the segment number for display. */
 export const short = segment => segment.split('.')[0]
 
-/** When each segment had its keys, of those in the epochs. */
-export function lives(epochs, now) {
+/** Returns the key range and lifetime of each segment in the epochs. */
+export function segmentLifetimes(epochs, now) {
   const all = new Map()
   epochs.forEach(({ timestamp, segments }, i) => {
     const end = epochs[i + 1]?.timestamp ?? now
@@ -26,26 +26,26 @@ export function lives(epochs, now) {
   return [...all.values()]
 }
 
-/** Which rate a decision was about, and how many times the target is the limit. */
+/** Rate window and threshold, as a multiple of the target rate, for each split reason. */
 const RATES = { BURST: ['short', 5], HIGH: ['medium', 2], ABOVE_TARGET: ['long', 1] }
 
-function why({ reason, because, load, targetRate }, limits) {
+function explainDecision({ reason, because, load, targetRate }, limits) {
   const [window, times] = RATES[reason] ?? []
   if (window) {
-    return `it got ${count(load[window])} ${load.unit} for ${seconds(limits?.[window].windowSeconds ?? 0)}, and splits above ${count(times * targetRate)}`
+    return `the load was ${count(load[window])} ${load.unit} for ${seconds(limits?.[window].windowSeconds ?? 0)}; the split threshold is ${count(times * targetRate)}`
   }
-  return reason === 'LOW' ? `they got ${count(load.longest)} ${load.unit} or less each, and merge below ${count(targetRate / 2)}` : because
+  return reason === 'LOW' ? `the load was ${count(load.longest)} ${load.unit} or less per segment; the merge threshold is ${count(targetRate / 2)}` : because
 }
 
-function reason(gone, come, at, { limits, decisions }) {
-  const made = decisions.findLast(one => ['split', 'merge'].includes(one.decision) && gone.some(life => life.segment === one.segment) && one.epoch < come[0].epoch)
+function reason(removed, added, at, { limits, decisions }) {
+  const made = decisions.findLast(one => ['split', 'merge'].includes(one.decision) && removed.some(lifetime => lifetime.segment === one.segment) && one.epoch < added[0].epoch)
   if (made) {
-    return why(made, limits)
+    return explainDecision(made, limits)
   }
-  return Date.parse(decisions[0]?.at) > at ? 'the server remembers only the latest reasons' : 'somebody asked for it'
+  return Date.parse(decisions[0]?.at) > at ? 'the reason is no longer recorded' : 'scaling was requested manually'
 }
 
-/** Splits and merges, the latest first: which segments became which, and why. */
+/** Returns splits and merges with their predecessors, successors and reasons, newest first. */
 export function changes(epochs, state) {
   const found = []
   for (let i = 1; i < epochs.length; i++) {
@@ -53,14 +53,14 @@ export function changes(epochs, state) {
     const before = named(epochs[i - 1])
     const after = named(epochs[i])
     const isIn = list => one => list.some(other => other.segment === one.segment)
-    const gone = before.filter(one => !isIn(after)(one))
-    const come = after.filter(one => !isIn(before)(one))
-    // Each part of the keys that was divided anew by itself: it ends where both have a bound.
-    while (gone.length > 0 && come.length > 0) {
-      const from = [gone.shift()]
-      const to = [come.shift()]
-      while (Math.abs(from.at(-1).high - to.at(-1).high) > SAME) {
-        const [left, list] = from.at(-1).high < to.at(-1).high ? [gone, from] : [come, to]
+    const removed = before.filter(one => !isIn(after)(one))
+    const added = after.filter(one => !isIn(before)(one))
+    // Each independently scaled key range ends at a bound shared by the old and new segments.
+    while (removed.length > 0 && added.length > 0) {
+      const from = [removed.shift()]
+      const to = [added.shift()]
+      while (Math.abs(from.at(-1).high - to.at(-1).high) > EPSILON) {
+        const [left, list] = from.at(-1).high < to.at(-1).high ? [removed, from] : [added, to]
         if (left.length === 0) {
           break
         }
@@ -84,6 +84,6 @@ export function changes(epochs, state) {
 
 const list = names => names.map(short).join(', ').replace(/, (\S+)$/, ' and $1')
 
-export const inWords = ({ kind, from, to }) => kind === 'split'
+export const describeChange = ({ kind, from, to }) => kind === 'split'
   ? `${from.length === 1 ? 'Segment' : 'Segments'} ${list(from)} split into ${list(to)}`
   : `Segments ${list(from)} merged into ${list(to)}`

@@ -3,14 +3,14 @@
 import { useEffect, useRef } from 'preact/hooks'
 import uPlot from 'uplot'
 import 'uplot/dist/uPlot.min.css'
-import { moment } from './units.js'
+import { formatTime } from './units.js'
 
 const HEIGHT = 130
 const dark = matchMedia('(prefers-color-scheme: dark)')
 
 const SHORT_SECONDS = 600
 
-const clock = (plot, values) => values.map(value => moment(value * 1000, values.at(-1) - values[0] < SHORT_SECONDS))
+const clock = (plot, values) => values.map(value => formatTime(value * 1000, values.at(-1) - values[0] < SHORT_SECONDS))
 
 function options(element, lines, format) {
   const style = getComputedStyle(element)
@@ -37,10 +37,10 @@ function options(element, lines, format) {
 }
 
 /**
- * Lines over time, with the newest values, or those under the pointer, in words.
+ * Time series chart. The legend shows the latest or hovered values.
  *
- * @param times in milliseconds since 1970
- * @param lines each with a name and values, null where nothing is known
+ * @param times epoch milliseconds
+ * @param lines series, each with a name and values; null marks a missing value
  */
 export function Chart({ title, times, lines, format }) {
   const element = useRef()
@@ -49,7 +49,7 @@ export function Chart({ title, times, lines, format }) {
   const plot = useRef()
   const data = [times.map(time => time / 1000), ...lines.map(line => line.values)]
 
-  const say = at => {
+  const showStatus = at => {
     values.current.forEach((output, i) => {
       const value = data.length > i + 1 ? data[i + 1][at] : undefined
       if (output) {
@@ -57,30 +57,30 @@ export function Chart({ title, times, lines, format }) {
       }
     })
     if (clockText.current) {
-      clockText.current.textContent = at < times.length - 1 ? moment(times[at]) : 'now'
+      clockText.current.textContent = at < times.length - 1 ? formatTime(times[at]) : 'now'
     }
   }
-  const saying = useRef()
+  const showStatusRef = useRef()
   const latest = useRef()
-  saying.current = say
+  showStatusRef.current = showStatus
   latest.current = data
 
   useEffect(() => {
     const own = element.current
-    const make = () => {
+    const createPlot = () => {
       plot.current?.destroy()
       plot.current = new uPlot({
         ...options(own, lines, format),
-        hooks: { setCursor: [({ cursor, data: [all] }) => saying.current(cursor.idx ?? all.length - 1)] }
+        hooks: { setCursor: [({ cursor, data: [all] }) => showStatusRef.current(cursor.idx ?? all.length - 1)] }
       }, latest.current, own)
     }
-    make()
+    createPlot()
     const observer = new ResizeObserver(() => plot.current?.setSize({ width: own.clientWidth, height: HEIGHT }))
     observer.observe(own)
-    dark.addEventListener('change', make)
+    dark.addEventListener('change', createPlot)
     return () => {
       observer.disconnect()
-      dark.removeEventListener('change', make)
+      dark.removeEventListener('change', createPlot)
       plot.current.destroy()
       plot.current = undefined
     }
@@ -89,7 +89,7 @@ export function Chart({ title, times, lines, format }) {
   useEffect(() => {
     plot.current.setData(data)
     if (plot.current.cursor.idx === null || plot.current.cursor.idx === undefined) {
-      say(times.length - 1)
+      showStatus(times.length - 1)
     }
   })
 

@@ -1,14 +1,14 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// The machines: nodes, partitions, disk and long-term storage.
+// Server view: nodes, partitions, disk and long-term storage.
 
 import { useState } from 'preact/hooks'
-import { useAsked } from './asked.js'
-import { Commands, Facts, Field, Form, More, Table, Title, Waiting } from './parts.jsx'
-import { get, healths, put } from './server.js'
+import { usePolling } from './polling.js'
+import { Commands, PropertyList, Field, Form, Collapsible, Table, Title, Loader } from './components.jsx'
+import { get, fetchNodeHealth, put } from './server.js'
 import { bytes, count, plural } from './units.js'
 
-const MOST_MOVES = 50
+const MAX_MOVES = 50
 
 function Partitions({ of }) {
   return (
@@ -18,13 +18,13 @@ function Partitions({ of }) {
   )
 }
 
-/** A node without weight gives its partitions to others, and can be stopped without anybody waiting. */
-function Weight({ node, weight, again }) {
+/** A node with weight 0 hands over its partitions and can then be stopped without stalling clients. */
+function Weight({ node, weight, refresh }) {
   const isDrained = weight === 0
   return (
-    <Form button={isDrained ? 'Use again' : 'Drain'} sure={isDrained ? undefined : `Move all partitions of ${node} to other nodes?`} action={async () => {
+    <Form button={isDrained ? 'Undrain' : 'Drain'} confirmation={isDrained ? undefined : `Move all partitions of ${node} to other nodes?`} action={async () => {
       await put(`/v1/nodes/${encodeURIComponent(node)}`, { weight: isDrained ? 1 : 0 })
-      again()
+      refresh()
     }} />
   )
 }
@@ -34,12 +34,12 @@ function State({ health: { status, problems = [] } }) {
   return text === 'ready' ? text : <span class="problem">{text}</span>
 }
 
-function Nodes({ of, again, me }) {
+function Nodes({ of, refresh, me }) {
   const { weights = {}, moves = {} } = of[0].health.cluster
   const left = Object.entries(moves)
   return (
     <>
-      <Table caption="Nodes" headings={['node', 'state', '#connections', '#waiting for long-term storage', '#weight', 'partitions', ...(me.administers ? [''] : [])]} rows={of.map(({ node, health, problem }) => ({
+      <Table caption="Nodes" headings={['node', 'state', '#connections', '#long-term storage backlog', '#weight', 'partitions', ...(me.administers ? [''] : [])]} rows={of.map(({ node, health, problem }) => ({
         key: node,
         cells: [
           node,
@@ -48,30 +48,30 @@ function Nodes({ of, again, me }) {
             : [<span class="problem">{problem}</span>, '', '']),
           weights[node],
           health ? <Partitions of={health.partitions} /> : '',
-          ...(me.administers ? [<Weight node={node} weight={weights[node]} again={again} />] : [])
+          ...(me.administers ? [<Weight node={node} weight={weights[node]} refresh={refresh} />] : [])
         ]
       }))} />
       {left.length === 0
-        ? <p class="quiet">Every partition is where it should be. When a node is lost, others take over its partitions within seconds.</p>
+        ? <p class="quiet">All partitions are on their assigned nodes. If a node fails, its partitions fail over within seconds.</p>
         : (
           <>
-            <h2>On the move</h2>
-            <Table caption="Partitions on the move" headings={['partition', 'from, to']} rows={left.slice(0, MOST_MOVES).map(([partition, move]) => ({ key: partition, cells: [partition, move.replace('->', '→')] }))} />
-            {left.length > MOST_MOVES && <p class="quiet">{plural(left.length - MOST_MOVES, 'more')} not shown.</p>}
+            <h2>Partition moves</h2>
+            <Table caption="Partition moves" headings={['partition', 'from, to']} rows={left.slice(0, MAX_MOVES).map(([partition, move]) => ({ key: partition, cells: [partition, move.replace('->', '→')] }))} />
+            {left.length > MAX_MOVES && <p class="quiet">{plural(left.length - MAX_MOVES, 'more')} not shown.</p>}
           </>
         )}
     </>
   )
 }
 
-/** What the doctor finds out from inside the server. It writes to the disk, so it looks when somebody asks. */
+/** Runs server-side diagnostics. The checks write to disk, so they run only on request. */
 function Doctor({ nodes }) {
   const [node, choose] = useState(nodes[0])
   const [found, setFound] = useState()
   return (
     <>
       <h2>Doctor</h2>
-      <Form button="Examine" action={async () => {
+      <Form button="Run checks" action={async () => {
         setFound(undefined)
         const { findings, detail } = await get('/v1/doctor', { node })
         if (!findings) {
@@ -81,18 +81,18 @@ function Doctor({ nodes }) {
       }}>
         {nodes.length > 1
           ? <Field label="Node" value={node} onChange={event => choose(event.currentTarget.value)}>{nodes.map(one => <option key={one}>{one}</option>)}</Field>
-          : <p class="quiet">Looks at the machine and its disk, and says what to do.</p>}
+          : <p class="quiet">Checks the host and its disk, and suggests remedies.</p>}
       </Form>
       {found && (
         <>
-          <p role="status">{found.every(one => one.level === 'ok') ? `All ${found.length} checks are good.` : `${plural(found.filter(one => one.level === 'ok').length, 'check is', 'checks are')} good, and these are not:`}</p>
+          <p role="status">{found.every(one => one.level === 'ok') ? `All ${found.length} checks passed.` : `${plural(found.filter(one => one.level === 'ok').length, 'check')} passed. The following need attention:`}</p>
           <ul class="findings">
             {found.filter(one => one.level !== 'ok').map((one, i) =>
               <li key={i} class={one.level === 'problem' ? 'bad' : ''}><strong>{one.check}: {one.found}.</strong> {one.advice}</li>)}
           </ul>
-          <More title="All checks">
-            <Table caption="All checks" headings={['check', 'found']} rows={found.map((one, i) => ({ key: i, cells: [one.check, one.found] }))} />
-          </More>
+          <Collapsible title="All checks">
+            <Table caption="All checks" headings={['check', 'result']} rows={found.map((one, i) => ({ key: i, cells: [one.check, one.found] }))} />
+          </Collapsible>
         </>
       )}
     </>
@@ -100,27 +100,27 @@ function Doctor({ nodes }) {
 }
 
 export function Cluster({ me }) {
-  const asked = useAsked(healths, ['health'], 2000)
+  const result = usePolling(fetchNodeHealth, ['health'], 2000)
   return (
-    <Waiting asked={asked}>{nodes => {
+    <Loader result={result}>{nodes => {
       const [{ health: { cluster, partitions, longTermStorage: storage, disk, store, version } }] = nodes
       return (
         <>
           <Title>{cluster ? 'Cluster' : 'Server'}</Title>
           {cluster
-            ? <Nodes of={nodes} again={asked.again} me={me} />
+            ? <Nodes of={nodes} refresh={result.refresh} me={me} />
             : (
               <>
                 <h2>Partitions</h2>
                 <Partitions of={partitions} />
-                <p class="quiet">Each has a part of the state, with a log of its own. In a cluster, nodes share them: <code>./headrace cluster start</code> starts one on this machine.</p>
+                <p class="quiet">Each partition holds part of the state and has its own log. A cluster distributes partitions across nodes: <code>./headrace cluster start</code> starts a local cluster.</p>
               </>
             )}
           <h2>{cluster ? 'This node' : 'Storage'}</h2>
-          <Facts of={[
-            disk && ['free on the disk', bytes(disk.freeBytes), `writers wait below ${bytes(disk.enoughBytes)}`],
+          <PropertyList of={[
+            disk && ['free disk space', bytes(disk.freeBytes), `writers are paused below ${bytes(disk.enoughBytes)}`],
             ['long-term storage', storage.problem || storage.state],
-            ['waiting for it', bytes(storage.waitingBytes)],
+            ['backlog', bytes(storage.waitingBytes)],
             ['connections', count(store.connections)],
             ['version', version],
             cluster && ['ZooKeeper', cluster.zooKeeper]
@@ -129,6 +129,6 @@ export function Cluster({ me }) {
           <Commands of={['./headrace doctor', './headrace tier', './headrace cluster status', './headrace cluster drain NODE', './headrace debug bundle']} />
         </>
       )
-    }}</Waiting>
+    }}</Loader>
   )
 }

@@ -1,6 +1,6 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// Finds any stream, reader group or table: / opens it, arrows choose, Enter goes there.
+// Search dialog for streams, reader groups and tables: / opens it, arrow keys select, Enter navigates.
 
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { address } from './address.js'
@@ -8,13 +8,13 @@ import { get } from './server.js'
 
 const PLACES = { stream: 'streams', group: 'groups', table: 'tables' }
 const KINDS = { stream: 'stream', group: 'reader group', table: 'table' }
-const PAUSE_MILLIS = 80
-const SHOWN = 12
+const DEBOUNCE_MILLIS = 80
+const MAX_SHOWN = 12
 
 const isTyping = element => element.matches?.('input, textarea, select, [contenteditable]')
 
-/** Names that begin with what was typed come first, then short ones. */
-const byFit = text => (one, other) => {
+/** Ranks prefix matches first, then shorter names. */
+const byRelevance = text => (one, other) => {
   const rank = found => (found.name.toLowerCase().startsWith(text.toLowerCase()) ? 0 : 1000) + found.name.length
   return rank(one) - rank(other)
 }
@@ -23,7 +23,7 @@ export function Finder() {
   const dialog = useRef()
   const input = useRef()
   const [text, setText] = useState('')
-  const [answer, setAnswer] = useState({ found: [] })
+  const [response, setResponse] = useState({ found: [] })
   const [chosen, choose] = useState(0)
   const [opened, setOpened] = useState(0)
 
@@ -56,18 +56,18 @@ export function Finder() {
       if (dialog.current.open) {
         const next = await get('/v1/search', { text, limit: 200 }).catch(error => ({ found: [], error }))
         if (!isOld) {
-          setAnswer({ ...next, found: next.found.sort(byFit(text)).slice(0, SHOWN), text })
+          setResponse({ ...next, found: next.found.sort(byRelevance(text)).slice(0, MAX_SHOWN), text })
           choose(0)
         }
       }
-    }, PAUSE_MILLIS)
+    }, DEBOUNCE_MILLIS)
     return () => {
       isOld = true
       clearTimeout(timer)
     }
   }, [text, opened])
 
-  const { found } = answer
+  const { found } = response
   const go = one => {
     location.hash = address([PLACES[one.kind], one.scope, one.name])
   }
@@ -83,12 +83,12 @@ export function Finder() {
   }
   return (
     <>
-      <button type="button" class="find" onClick={open}>Find anything <kbd>/</kbd></button>
+      <button type="button" class="find" onClick={open}>Search <kbd>/</kbd></button>
       <dialog ref={dialog} aria-label="Find a stream, reader group or table" onClick={event => event.target === dialog.current && dialog.current.close()}>
         <input ref={input} type="search" role="combobox" aria-expanded="true" aria-controls="found" aria-autocomplete="list"
           aria-activedescendant={found[chosen] ? `found-${chosen}` : undefined} aria-label="Name, or tag:WORD" placeholder="Name, or tag:WORD"
           value={text} onInput={event => setText(event.currentTarget.value)} onKeyDown={press} autocomplete="off" spellcheck={false} />
-        <ul id="found" role="listbox" aria-label="Found">
+        <ul id="found" role="listbox" aria-label="Search results">
           {found.map((one, i) => (
             <li key={`${one.kind} ${one.scope}/${one.name}`} id={`found-${i}`} role="option" aria-selected={i === chosen}
               onClick={() => go(one)} onPointerMove={() => i !== chosen && choose(i)}>
@@ -97,7 +97,7 @@ export function Finder() {
           ))}
         </ul>
         <p class="quiet" role="status">
-          {answer.error?.message ?? (answer.text !== undefined && found.length === 0 ? 'Nothing has such a name.' : '↑ ↓ choose, Enter opens')}
+          {response.error?.message ?? (response.text !== undefined && found.length === 0 ? 'No results.' : '↑ ↓ to select, Enter to open')}
         </p>
       </dialog>
     </>

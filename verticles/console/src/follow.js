@@ -1,29 +1,29 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// Events of a stream as they come, over a WebSocket.
+// Tails a stream over a WebSocket.
 
 const RECONNECT_MILLIS = 1000
 
-/** Nobody reads faster than this. The server sends no more than the page has asked for. */
-const LOOK_MILLIS = 250
+/** Display update interval. Permits keep the server from sending faster than the page consumes. */
+const REFRESH_MILLIS = 250
 
-/** So many looks in a row that could not take all that was there: it is better to go on at the end. */
-const BUSY_LOOKS = 8
+/** Number of consecutive full batches after which the subscription skips to the tail. */
+const MAX_FULL_BATCHES = 8
 
 /**
- * Hands events to `take`, some at a time; a page that nobody looks at asks for none. Goes on where it was after a lost connection.
- * If more come than can be shown, some are left out.
+ * Delivers batches of events to `take`. Pauses while the page is hidden, resumes after a connection loss, and skips events
+ * if the display cannot keep up.
  *
- * @param permits most events in a look
- * @param tell gets words on how it is
- * @returns what ends it
+ * @param permits maximum batch size
+ * @param onStatus receives status messages
+ * @returns a function that cancels the subscription
  */
-export function follow(scope, stream, from, permits, take, tell) {
+export function follow(scope, stream, from, permits, take, onStatus) {
   let socket
-  let place = from
+  let position = from
   let waiting = []
   let busy = 0
-  let isOver = false
+  let isCancelled = false
   let timer
 
   const send = message => {
@@ -31,20 +31,20 @@ export function follow(scope, stream, from, permits, take, tell) {
       socket.send(JSON.stringify({ id: 'events', ...message }))
     }
   }
-  const hand = () => {
+  const deliver = () => {
     timer = undefined
     if (document.hidden) {
-      timer = setTimeout(hand, LOOK_MILLIS)
+      timer = setTimeout(deliver, REFRESH_MILLIS)
       return
     }
     const events = waiting
     waiting = []
     busy = events.length >= permits ? busy + 1 : 0
     take(events)
-    if (busy >= BUSY_LOOKS) {
+    if (busy >= MAX_FULL_BATCHES) {
       busy = 0
-      place = 'latest'
-      tell('More comes than can be shown. Some events are left out.')
+      position = 'latest'
+      onStatus('Events are arriving too fast to display. Some events were skipped.')
       socket.close()
     } else {
       send({ op: 'permit', permits: events.length })
@@ -52,37 +52,37 @@ export function follow(scope, stream, from, permits, take, tell) {
   }
   const receive = message => {
     if (message.op === 'event') {
-      place = message.position
+      position = message.position
       waiting.push(message)
-      timer ??= setTimeout(hand, LOOK_MILLIS)
+      timer ??= setTimeout(deliver, REFRESH_MILLIS)
     } else if (message.op === 'subscribed') {
-      place = message.from ?? place
+      position = message.from ?? position
     } else if (message.status === 503) {
-      // Such as while the server starts: comes again.
+      // Transient, for example during startup. Closing triggers a reconnect.
       socket.close()
     } else {
-      isOver = true
+      isCancelled = true
       socket.close()
-      tell(message.op === 'ended' ? 'The stream is sealed. This is its end.' : message.detail)
+      onStatus(message.op === 'ended' ? 'Reached the end of the sealed stream.' : message.detail)
     }
   }
   const connect = () => {
-    if (isOver) {
+    if (isCancelled) {
       return
     }
-    const mine = new WebSocket(`${location.origin.replace(/^http/, 'ws')}/v1/socket`)
-    socket = mine
-    mine.onopen = () => send({ op: 'subscribe', stream: `${scope}/${stream}`, from: place, permits })
-    mine.onmessage = message => isOver || mine !== socket || receive(JSON.parse(message.data))
-    mine.onclose = () => {
-      if (!isOver && mine === socket) {
-        setTimeout(connect, place === 'latest' ? 0 : RECONNECT_MILLIS)
+    const connection = new WebSocket(`${location.origin.replace(/^http/, 'ws')}/v1/socket`)
+    socket = connection
+    connection.onopen = () => send({ op: 'subscribe', stream: `${scope}/${stream}`, from: position, permits })
+    connection.onmessage = message => isCancelled || connection !== socket || receive(JSON.parse(message.data))
+    connection.onclose = () => {
+      if (!isCancelled && connection === socket) {
+        setTimeout(connect, position === 'latest' ? 0 : RECONNECT_MILLIS)
       }
     }
   }
   connect()
   return () => {
-    isOver = true
+    isCancelled = true
     clearTimeout(timer)
     waiting = []
     socket.close()

@@ -1,39 +1,39 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// Reader groups: who is behind, where, and why.
+// Reader group list and detail views.
 
 import { useRef, useState } from 'preact/hooks'
 import { go } from './address.js'
-import { useAsked, usePlan } from './asked.js'
+import { usePolling, usePlan } from './polling.js'
 import { short } from './changes.js'
 import { Chart } from './chart.jsx'
 import { useHistory } from './history.js'
-import { Code, Commands, Empty, Facts, Field, Form, Link, More, Table, Title, useInSight, Waiting } from './parts.jsx'
-import { get, getInTurn, groupPath, post, remove, scopePath } from './server.js'
+import { Code, Commands, Empty, PropertyList, Field, Form, Link, Collapsible, Table, Title, useInViewport, Loader } from './components.jsx'
+import { get, getQueued, groupPath, post, remove, scopePath } from './server.js'
 import { bytes, count, plural, seconds } from './units.js'
 
-const MOST = 200
+const MAX_RESULTS = 200
 const POINTS = 360
 const SEGMENTS = 100
 
-/** A row asks by itself if the server has not measured the group, or may not tell. */
+/** Fetches the group's lag if the server metrics omit it or the user cannot access them. */
 function Row({ group, lag }) {
-  const [element, isInSight] = useInSight()
+  const [element, isInViewport] = useInViewport()
   const [scope, name] = group.split('/')
-  const own = useAsked(() => lag || !isInSight ? undefined : getInTurn(`${groupPath(scope, name)}/lag`), [group, !lag && isInSight], 15_000)
+  const own = usePolling(() => lag || !isInViewport ? undefined : getQueued(`${groupPath(scope, name)}/lag`), [group, !lag && isInViewport], 15_000)
   const known = lag ?? own.value
   return (
     <tr ref={element}>
       <td><Link to={['groups', scope, name]}><span class="quiet">{scope}/</span>{name}</Link></td>
-      <td class="number">{known ? known.unreadBytes === 0 ? <span class="quiet">nothing</span> : seconds(known.behindSeconds) : own.error ? '?' : ''}</td>
+      <td class="number">{known ? known.unreadBytes === 0 ? <span class="quiet">none</span> : seconds(known.behindSeconds) : own.error ? '?' : ''}</td>
       <td class="number">{known ? bytes(known.unreadBytes) : ''}</td>
     </tr>
   )
 }
 
-const Beginning = () => (
-  <Empty title="There is no reader group yet">
-    <p>Readers of a group share the segments of its streams, and go on where they were. This makes one:</p>
+const GettingStarted = () => (
+  <Empty title="No reader groups yet">
+    <p>Readers of a group share the segments of its streams and resume from their last position. To create a group:</p>
     <Code>./headrace reader-group create tour/readers tour/letters</Code>
     <Code>{'client.readerGroups("tour").group("readers").reader("one", Serializers.utf8()).events()'}</Code>
   </Empty>
@@ -41,38 +41,38 @@ const Beginning = () => (
 
 function Create({ scope }) {
   return (
-    <More title="New reader group">
+    <Collapsible title="New reader group">
       <Form button="Create group" action={async ({ scope, name, streams }) => {
         await post(`${scopePath(scope)}/readergroups`, { readerGroupName: name, streamList: streams.split(/[\s,]+/).filter(stream => stream) })
         go(['groups', scope, name])
       }}>
         <Field label="Scope" name="scope" defaultValue={scope} required />
         <Field label="Name" name="name" required />
-        <Field label="Streams" name="streams" required placeholder="SCOPE/STREAM SCOPE/STREAM" hint="It begins with their oldest events, and retention keeps what it has not read." />
+        <Field label="Streams" name="streams" required placeholder="SCOPE/STREAM SCOPE/STREAM" hint="The group starts at the oldest events. Unread data is retained." />
       </Form>
-    </More>
+    </Collapsible>
   )
 }
 
 export function Groups({ scope, me }) {
-  const history = useAsked(() => me.seesServer ? get('/metrics/history', { since: Date.now() }) : { lags: [] }, ['lags'], 10_000)
-  const asked = useAsked(() => get('/v1/search', { kind: 'group', text: scope && `${scope}/`, limit: MOST }), [scope], 15_000)
+  const history = usePolling(() => me.seesServer ? get('/metrics/history', { since: Date.now() }) : { lags: [] }, ['lags'], 10_000)
+  const result = usePolling(() => get('/v1/search', { kind: 'group', text: scope && `${scope}/`, limit: MAX_RESULTS }), [scope], 15_000)
   const lags = new Map(history.value?.lags.map(one => [one.group, one]))
   const behind = group => lags.get(group) ? lags.get(group).behindSeconds + lags.get(group).unreadBytes / 1e12 : -1
   return (
     <>
       <Title>Reader groups{scope && ` in ${scope}`}</Title>
-      <Waiting asked={asked}>{({ found, isComplete }) => found.length === 0 ? <Beginning /> : history.value && (
+      <Loader result={result}>{({ found, isComplete }) => found.length === 0 ? <GettingStarted /> : history.value && (
         <>
           <div class="scroll">
             <table>
-              <thead><tr><th scope="col">group, the slowest first</th><th scope="col" class="number">behind</th><th scope="col" class="number">not read</th></tr></thead>
+              <thead><tr><th scope="col">group (slowest first)</th><th scope="col" class="number">lag</th><th scope="col" class="number">unread</th></tr></thead>
               <tbody>{found.map(one => `${one.scope}/${one.name}`).sort((one, other) => behind(other) - behind(one)).map(group => <Row key={group} group={group} lag={lags.get(group)} />)}</tbody>
             </table>
           </div>
-          {!isComplete && <p class="quiet">The first {found.length}. There are more.</p>}
+          {!isComplete && <p class="quiet">Showing the first {found.length} results.</p>}
         </>
-      )}</Waiting>
+      )}</Loader>
       <Create scope={scope} />
       <Commands of={[`./headrace reader-group list ${scope ?? 'SCOPE'}`, `./headrace reader-group create ${scope ?? 'SCOPE'}/GROUP SCOPE/STREAM`]} />
     </>
@@ -80,12 +80,12 @@ export function Groups({ scope, me }) {
 }
 
 const MISSING = {
-  events: 'Events were deleted that the group had not read. Its next reader fails once, and then goes on with the oldest that are left.',
+  events: 'Unread events were deleted. The next reader fails once, then resumes at the oldest remaining event.',
   stream: 'The stream was deleted. A reset drops it from the group.',
-  former_stream: 'The stream was deleted and created again. All of it is unread.'
+  former_stream: 'The stream was deleted and recreated. All of its data is unread.'
 }
 
-/** Lag since the page was opened, or of the last hour where the server may tell. */
+/** Returns the lag for the last hour if server metrics are accessible, otherwise since the page was opened. */
 function useLags(full, value, me) {
   const history = useHistory(undefined, full)
   const own = useRef({ times: [], bytes: [] })
@@ -100,19 +100,19 @@ function useLags(full, value, me) {
     : own.current
 }
 
-const PLACES = { earliest: 'the beginning: read everything again', latest: 'the end: skip what is unread', time: 'a time', cut: 'a stream cut' }
+const PLACES = { earliest: 'the beginning: read everything again', latest: 'the end: skip unread events', time: 'a time', cut: 'a stream cut' }
 
-function Reset({ path, full, again }) {
+function Reset({ path, full, refresh }) {
   const [place, setPlace] = useState('earliest')
-  const { plan, preview, forget } = usePlan()
+  const { plan, preview, clear } = usePlan()
   const to = ({ time, cut }) => place === 'time' ? `time:${new Date(time).toISOString()}` : place === 'cut' ? cut : place
   return (
-    <More title="Read from another place">
-      <Form button="Show what would change" onInput={forget} action={values => preview(async () => {
+    <Collapsible title="Reset position">
+      <Form button="Preview reset" onInput={clear} action={values => preview(async () => {
         const place = to(values)
         return { place, ...await post(`${path}/reset`, { to: place, preview: true }) }
       })}>
-        <Field label="Go to" value={place} onInput={event => setPlace(event.currentTarget.value)}>
+        <Field label="Reset to" value={place} onInput={event => setPlace(event.currentTarget.value)}>
           {Object.entries(PLACES).map(([key, text]) => <option key={key} value={key}>{text}</option>)}
         </Field>
         {place === 'time' && <Field label="First event at or after" name="time" type="datetime-local" step={1} required />}
@@ -120,67 +120,67 @@ function Reset({ path, full, again }) {
       </Form>
       {plan && (
         <>
-          <Table caption="What would change" headings={['stream', '#not read', '#not read then', 'so readers']} rows={plan.streams.map(one => {
+          <Table caption="Reset preview" headings={['stream', '#unread', '#unread after reset', 'effect']} rows={plan.streams.map(one => {
             const more = one.unreadBytesThen - one.unreadBytes
             return {
               key: one.stream,
               cells: [one.stream, bytes(one.unreadBytes), bytes(one.unreadBytesThen),
-                one.isDropped ? 'leave it: it was deleted' : more === 0 ? 'go on as they are' : more > 0 ? `read ${bytes(more)} again` : `skip ${bytes(-more)}`]
+                one.isDropped ? 'drop deleted stream' : more === 0 ? 'no change' : more > 0 ? `read ${bytes(more)} again` : `skip ${bytes(-more)}`]
             }
           })} />
-          <Form button="Reset the group" isBad sure={`Reset ${full}? Its readers end, and have to join again.`} action={async () => {
+          <Form button="Reset the group" isCritical confirmation={`Reset ${full}? Its readers will be stopped and must rejoin.`} action={async () => {
             await post(`${path}/reset`, { to: plan.place })
-            forget()
-            again()
+            clear()
+            refresh()
           }} />
           <Code>{`./headrace reader-group reset ${full} --to ${plan.place}`}</Code>
         </>
       )}
-    </More>
+    </Collapsible>
   )
 }
 
 export function Group({ scope, name, me }) {
   const path = groupPath(scope, name)
   const full = `${scope}/${name}`
-  const asked = useAsked(() => get(`${path}/lag`), [full], 4000)
-  const lags = useLags(full, asked.value, me)
+  const result = usePolling(() => get(`${path}/lag`), [full], 4000)
+  const lags = useLags(full, result.value, me)
   return (
     <>
       <Title><Link to={['groups', scope]}>{scope}</Link>/{name}</Title>
-      <Waiting asked={asked}>{group => {
+      <Loader result={result}>{group => {
         const waiting = group.pendingCheckpoints.filter(one => one.waitingFor.length > 0)
         return (
           <>
             <ul class="findings">
-              {group.unreadBytes > 0 && group.readers.length === 0 && <li class="bad"><strong>Nobody reads.</strong> The group has {bytes(group.unreadBytes)} to read, and no reader.</li>}
-              {waiting.map(one => <li key={one.checkpoint}><strong>A checkpoint waits for {one.waitingFor.join(', ')}.</strong> Until {one.waitingFor.length > 1 ? 'they pass' : 'it passes'} it, no segment changes hands.</li>)}
+              {group.unreadBytes > 0 && group.readers.length === 0 && <li class="bad"><strong>No active readers.</strong> The group has {bytes(group.unreadBytes)} of unread data.</li>}
+              {waiting.map(one => <li key={one.checkpoint}><strong>A checkpoint is waiting for {one.waitingFor.join(', ')}.</strong> Until {one.waitingFor.length > 1 ? 'they pass' : 'it passes'} it, segments cannot be reassigned.</li>)}
               {group.missing.map(one => <li key={one.stream} class="bad"><strong>{one.stream}</strong> {MISSING[one.deleted]}</li>)}
             </ul>
-            <Facts of={[
-              ['behind', group.unreadBytes === 0 ? 'everything is read' : seconds(group.behindSeconds)],
-              ['not read', bytes(group.unreadBytes)],
+            <PropertyList of={[
+              ['lag', group.unreadBytes === 0 ? 'caught up' : seconds(group.behindSeconds)],
+              ['unread', bytes(group.unreadBytes)],
               ['events', group.unreadEvents === 0 ? '0' : `about ${count(group.unreadEvents)}`],
               ['readers', group.readers.length],
               ['streams', group.streams.map((stream, i) => <span key={stream}>{i > 0 && ', '}<Link to={['streams', ...stream.split('/')]}>{stream}</Link></span>)]
             ]} />
-            <Chart title="Not read" times={lags.times} format={bytes} lines={[{ name: 'in all segments', values: lags.bytes }]} />
+            <Chart title="Unread data" times={lags.times} format={bytes} lines={[{ name: 'in all segments', values: lags.bytes }]} />
             <h2>Segments</h2>
-            <Table caption="Segments" headings={['segment', 'reader', '#not read', '#events']} rows={group.segments.slice(0, SEGMENTS).map(one => ({
+            <Table caption="Segments" headings={['segment', 'reader', '#unread', '#events']} rows={group.segments.slice(0, SEGMENTS).map(one => ({
               key: `${one.stream} ${one.segment}`,
               cells: [`${one.stream}, ${short(one.segment)}`, one.reader ?? <span class="quiet">none</span>, bytes(one.unreadBytes), one.unreadEvents === undefined ? '' : count(one.unreadEvents)]
             }))} />
-            {group.segments.length > SEGMENTS && <p class="quiet">{plural(group.segments.length - SEGMENTS, 'segment')} with less to read not shown.</p>}
+            {group.segments.length > SEGMENTS && <p class="quiet">{plural(group.segments.length - SEGMENTS, 'segment')} with less lag not shown.</p>}
           </>
         )
-      }}</Waiting>
-      <Reset path={path} full={full} again={asked.again} />
-      <More title="Delete this group">
-        <Form button="Delete group" isBad sure={`Delete ${full}? Its readers fail, and nobody knows any more what was read.`} action={async () => {
+      }}</Loader>
+      <Reset path={path} full={full} refresh={result.refresh} />
+      <Collapsible title="Delete this group">
+        <Form button="Delete group" isCritical confirmation={`Delete ${full}? Its readers will fail and its read positions will be lost.`} action={async () => {
           await remove(path)
           go(['groups'])
         }} />
-      </More>
+      </Collapsible>
       <Commands of={[`./headrace reader-group describe ${full}`, `./headrace reader-group reset ${full} --to latest --dry-run`]} />
     </>
   )

@@ -1,15 +1,15 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
 import { useRef } from 'preact/hooks'
-import { useAsked } from './asked.js'
+import { usePolling } from './polling.js'
 import { get } from './server.js'
 
 const POINTS = 360
 
 const join = (before, next, from) => [...before.slice(from), ...next]
 
-/** Adds new points to those that are here, and forgets the oldest. */
-function extended(before, next) {
+/** Appends new data points and drops the oldest. */
+function appendHistory(before, next) {
   if (!before || next.times.length === 0) {
     return before ? { ...before, lags: next.lags, mirrored: next.mirrored } : next
   }
@@ -27,19 +27,22 @@ function extended(before, next) {
   return { ...next, times: join(before.times, next.times, from), series, groups }
 }
 
-/** Of times the worst node counts; all else is added up. */
-const both = (name, one, other) => one === null || other === null || other === undefined
+/** Aggregates durations by maximum and all other metrics by sum. */
+const aggregate = (name, one, other) => one === null || other === null || other === undefined
   ? one ?? other ?? null
   : name.includes('seconds') ? Math.max(one, other) : one + other
 
-/** The history of several nodes as if they were one. All measure in the same steps, so the latest points belong together. */
-function merged([own, ...others]) {
+/**
+ * Merges the histories of several nodes. All nodes use the same sampling interval, so series are aligned at their latest
+ * points.
+ */
+function mergeHistories([own, ...others]) {
   const end = own.times.length
-  const placed = (values, of) => own.times.map((time, i) => values?.[i + of.times.length - end] ?? null)
+  const align = (values, of) => own.times.map((time, i) => values?.[i + of.times.length - end] ?? null)
   const series = Object.fromEntries(Object.entries(own.series).map(([name, values]) => [
-    name, others.reduce((sum, other) => placed(other.series[name], other).map((value, i) => both(name, sum[i], value)), values)]))
+    name, others.reduce((sum, other) => align(other.series[name], other).map((value, i) => aggregate(name, sum[i], value)), values)]))
   const groups = others.flatMap(other => other.groups.map(group => ({
-    group: group.group, unreadBytes: placed(group.unreadBytes, other), behindSeconds: placed(group.behindSeconds, other)
+    group: group.group, unreadBytes: align(group.unreadBytes, other), behindSeconds: align(group.behindSeconds, other)
   })))
   return {
     ...own,
@@ -51,18 +54,18 @@ function merged([own, ...others]) {
 }
 
 /**
- * The last hour of these nodes, of which only what is new is asked for.
+ * Polls the last hour of metrics incrementally.
  *
- * @param nodes ids, the node that has the page first; undefined for a single server
+ * @param nodes node IDs, starting with the node serving this page; undefined for a standalone server
  */
 export function useHistory(nodes = [undefined], group) {
   const known = useRef(new Map())
-  return useAsked(async () => {
+  return usePolling(async () => {
     const all = await Promise.all(nodes.map(async node => {
       const before = known.current.get(node)
       try {
         const next = await get('/metrics/history', { since: before?.times.at(-1), group, node })
-        known.current.set(node, extended(before, next))
+        known.current.set(node, appendHistory(before, next))
       } catch (error) {
         if (node === nodes[0]) {
           throw error
@@ -70,6 +73,6 @@ export function useHistory(nodes = [undefined], group) {
       }
       return known.current.get(node)
     }))
-    return merged(all.filter(one => one))
+    return mergeHistories(all.filter(one => one))
   }, ['history', nodes, group], 10_000)
 }

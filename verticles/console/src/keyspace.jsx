@@ -1,22 +1,22 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// The picture of the key space: which segment had which routing keys when, and how much was written to it.
+// Key space heat map: each segment's key range and write rate over time.
 
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { choose } from './address.js'
-import { changes, inWords, lives, short } from './changes.js'
-import { Choice } from './parts.jsx'
-import { moment, perSecond } from './units.js'
+import { changes, describeChange, segmentLifetimes, short } from './changes.js'
+import { Choice } from './components.jsx'
+import { formatTime, perSecond } from './units.js'
 
 const HEIGHT = 300
 
-/** Above the keys: how much was written to all of them. */
+/** Height of the total throughput chart above the heat map. */
 const TOTAL = 44
 const GAP = 8
 
 const SPANS = { 600: '10 min', 3600: '1 h', 172800: '2 days', 5184000: '60 days' }
-const MOST_MARKS = 60
-const LEAST_DRAG = 6
+const MAX_MARKS = 60
+const MIN_DRAG = 6
 const MINUTE = 60_000
 
 const HEAT = {
@@ -26,7 +26,7 @@ const HEAT = {
 
 const dark = matchMedia('(prefers-color-scheme: dark)')
 
-/** The colour of a part of the highest rate. Little must not look like nothing. */
+/** Maps a fraction of the peak rate to a colour. The square root keeps low rates distinct from zero. */
 function colour(part) {
   const scale = dark.matches ? HEAT.dark : HEAT.light
   const place = Math.sqrt(Math.min(1, part)) * (scale.length - 1)
@@ -35,15 +35,15 @@ function colour(part) {
 }
 
 /**
- * The rate of a segment in each step of its life. The server knows the time of data to the second for a minute only, and to the
- * minute after that: so older steps share what was written in their minute.
+ * Returns a segment's write rate per step. Timestamps have one-second resolution only for the last minute, so older steps
+ * are averaged per minute.
  */
-function rates(life, bytes, { from, step, now }) {
+function rates(lifetime, bytes, { from, step, now }) {
   const parts = []
   const minutes = new Map()
   for (let i = 0; i < bytes.length; i++) {
-    const begin = Math.max(life.begin, from + i * step)
-    const end = Math.min(life.end, from + (i + 1) * step, now)
+    const begin = Math.max(lifetime.begin, from + i * step)
+    const end = Math.min(lifetime.end, from + (i + 1) * step, now)
     if (end > begin) {
       const minute = step < MINUTE && end < now - MINUTE ? Math.floor((from + i * step) / MINUTE) : -1 - i
       const sum = minutes.get(minute) ?? { bytes: 0, millis: 0 }
@@ -52,77 +52,77 @@ function rates(life, bytes, { from, step, now }) {
       minutes.set(minute, sum)
       parts.push({ i, begin, end, sum })
     } else if (bytes[i] > 0 && parts.length > 0) {
-      // Data on its way when the segment was replaced.
+      // Data that was in flight when the segment was replaced.
       parts.at(-1).sum.bytes += bytes[i]
     }
   }
-  // In a part that has just begun, a single block of events is no rate.
+  // Use a minimum duration so that one event block in a new step does not cause a spike.
   return parts.map(({ i, begin, end, sum }) => ({ i, begin, end, rate: sum.bytes / Math.max(sum.millis, step / 2) * 1000 }))
 }
 
-/** Everything to be drawn, in times, keys and rates. */
-function picture({ from, to, epochs, writes }) {
+/** Builds the heat map model in units of time, key and rate. */
+function buildHeatMap({ from, to, epochs, writes }) {
   const step = writes.stepSeconds * 1000
   const now = to
   const written = new Map(writes.segments.map(({ segment, bytes }) => [segment, bytes]))
   const none = Array(Math.floor((to - writes.from) / step) + 1).fill(0)
   const columns = none.map(() => 0)
-  const segments = lives(epochs, now).map(life => {
-    const parts = rates(life, written.get(life.segment) ?? none, { from: writes.from, step, now })
+  const segments = segmentLifetimes(epochs, now).map(lifetime => {
+    const parts = rates(lifetime, written.get(lifetime.segment) ?? none, { from: writes.from, step, now })
     parts.forEach(({ i, rate, begin, end }) => {
       columns[i] += rate * (end - begin) / Math.max(step / 2, Math.min(step, now - (writes.from + i * step)))
     })
-    return { ...life, parts }
+    return { ...lifetime, parts }
   })
   const highest = Math.max(1, ...segments.flatMap(({ parts }) => parts.map(({ rate }) => rate)))
-  return { from, to, step, begin: writes.from, segments, columns, highest, most: Math.max(1, ...columns) }
+  return { from, to, step, begin: writes.from, segments, columns, highest, maximum: Math.max(1, ...columns) }
 }
 
-function draw(canvas, { from, to, step, begin, segments, columns, highest, most }, [low, high]) {
+function draw(canvas, { from, to, step, begin, segments, columns, highest, maximum }, [low, high]) {
   const scale = devicePixelRatio || 1
   const width = canvas.clientWidth
   canvas.width = width * scale
   canvas.height = (TOTAL + GAP + HEIGHT) * scale
-  const brush = canvas.getContext('2d')
+  const context = canvas.getContext('2d')
   const style = getComputedStyle(canvas)
-  brush.scale(scale, scale)
+  context.scale(scale, scale)
   const x = time => (time - from) / (to - from) * width
   const y = key => TOTAL + GAP + (key - low) / (high - low) * HEIGHT
-  brush.fillStyle = style.getPropertyValue('--accent')
+  context.fillStyle = style.getPropertyValue('--accent')
   columns.forEach((rate, i) => {
     const left = Math.max(0, x(begin + i * step))
-    const tall = rate / most * TOTAL
-    brush.fillRect(left, TOTAL - tall, Math.max(1, Math.min(width, x(begin + (i + 1) * step)) - left - 0.5), tall)
+    const tall = rate / maximum * TOTAL
+    context.fillRect(left, TOTAL - tall, Math.max(1, Math.min(width, x(begin + (i + 1) * step)) - left - 0.5), tall)
   })
-  brush.beginPath()
-  brush.rect(0, TOTAL + GAP, width, HEIGHT)
-  brush.clip()
+  context.beginPath()
+  context.rect(0, TOTAL + GAP, width, HEIGHT)
+  context.clip()
   segments.forEach(segment => {
     const top = y(segment.low)
     const tall = y(segment.high) - top
     segment.parts.forEach(part => {
-      brush.fillStyle = colour(part.rate / highest)
+      context.fillStyle = colour(part.rate / highest)
       const left = x(part.begin)
-      // Overlaps the next one a little, since half pixels between them would be seen.
-      brush.fillRect(left, top, x(part.end) - left + 0.6, tall)
+      // Overlap the next cell slightly to avoid subpixel gaps.
+      context.fillRect(left, top, x(part.end) - left + 0.6, tall)
     })
   })
-  brush.fillStyle = style.getPropertyValue('--ground')
+  context.fillStyle = style.getPropertyValue('--ground')
   segments.forEach(segment => {
-    const line = tall => brush.fillRect(x(segment.begin), tall - 0.5, x(segment.end) - x(segment.begin), 1)
+    const line = tall => context.fillRect(x(segment.begin), tall - 0.5, x(segment.end) - x(segment.begin), 1)
     line(y(segment.high))
     if (segment.begin > from) {
-      brush.fillRect(x(segment.begin) - 0.5, y(segment.low), 1.5, y(segment.high) - y(segment.low))
+      context.fillRect(x(segment.begin) - 0.5, y(segment.low), 1.5, y(segment.high) - y(segment.low))
     }
   })
 }
 
 const percent = part => `${(part * 100).toFixed(3)}%`
 
-/** The present segments beside the picture, each at the height of its keys. */
-function Now({ segments, low, high }) {
+/** Lists the current segments next to the heat map, aligned with their key ranges. */
+function CurrentSegments({ segments, low, high }) {
   return (
-    <ol class="now" aria-label="Segments now">
+    <ol class="now" aria-label="Current segments">
       {segments.filter(one => one.high > low && one.low < high).map(one => {
         const top = Math.max(0, (one.low - low) / (high - low))
         const tall = Math.min(1, (one.high - low) / (high - low)) - top
@@ -138,39 +138,39 @@ function Now({ segments, low, high }) {
 }
 
 function ticks(from, to) {
-  return [0, 0.25, 0.5, 0.75, 1].map(part => ({ part, text: moment(from + part * (to - from), to - from < 600_000) }))
+  return [0, 0.25, 0.5, 0.75, 1].map(part => ({ part, text: formatTime(from + part * (to - from), to - from < 600_000) }))
 }
 
 /**
- * @param data answers about the time in question: epochs, writes, from and to
+ * @param data epochs and writes for the selected time range, with its from and to
  * @param scaling policy and decisions
- * @param present segments with their rates
+ * @param present current segments with their rates
  */
 export function KeySpace({ data, scaling, present, query }) {
   const canvas = useRef()
   const drag = useRef()
   const [area, setArea] = useState()
-  const [said, say] = useState('')
+  const [statusText, showStatus] = useState('')
   const [chosen, chooseChange] = useState()
   const low = Number(query.low ?? 0)
   const high = Number(query.high ?? 1)
-  const all = picture(data)
-  const marks = changes(data.epochs, scaling).filter(one => one.at >= all.from && one.high > low && one.low < high).slice(0, MOST_MARKS)
+  const all = buildHeatMap(data)
+  const marks = changes(data.epochs, scaling).filter(one => one.at >= all.from && one.high > low && one.low < high).slice(0, MAX_MARKS)
 
   useEffect(() => {
     const own = canvas.current
-    const again = () => draw(own, all, [low, high])
-    again()
-    const observer = new ResizeObserver(again)
+    const refresh = () => draw(own, all, [low, high])
+    refresh()
+    const observer = new ResizeObserver(refresh)
     observer.observe(own)
-    dark.addEventListener('change', again)
+    dark.addEventListener('change', refresh)
     return () => {
       observer.disconnect()
-      dark.removeEventListener('change', again)
+      dark.removeEventListener('change', refresh)
     }
   }, [data, low, high])
 
-  /** The place of a pointer, as parts of width and keys. */
+  /** Returns the pointer position as fractions of the heat map's width and height. */
   const place = event => {
     const box = canvas.current.getBoundingClientRect()
     const part = number => Math.min(1, Math.max(0, number))
@@ -186,7 +186,7 @@ export function KeySpace({ data, scaling, present, query }) {
     const key = low + at.y * (high - low)
     const segment = all.segments.find(one => one.low <= key && key < one.high && one.begin <= time && time < one.end)
     const part = segment?.parts.find(one => one.begin <= time && time < one.end)
-    say(segment ? `${moment(time)} · segment ${short(segment.segment)}, keys ${segment.low.toFixed(3)} to ${segment.high.toFixed(3)} · ${perSecond(part?.rate ?? 0)}` : '')
+    showStatus(segment ? `${formatTime(time)} · segment ${short(segment.segment)}, keys ${segment.low.toFixed(3)} to ${segment.high.toFixed(3)} · ${perSecond(part?.rate ?? 0)}` : '')
   }
   const end = () => {
     const taken = area
@@ -195,8 +195,8 @@ export function KeySpace({ data, scaling, present, query }) {
     if (!taken) {
       return
     }
-    const isWide = (taken.right - taken.left) * canvas.current.clientWidth > LEAST_DRAG
-    const isTall = (taken.bottom - taken.top) * HEIGHT > LEAST_DRAG * 3
+    const isWide = (taken.right - taken.left) * canvas.current.clientWidth > MIN_DRAG
+    const isTall = (taken.bottom - taken.top) * HEIGHT > MIN_DRAG * 3
     const time = part => Math.round(all.from + part * (all.to - all.from))
     choose({
       ...(isWide ? { from: time(taken.left), to: time(taken.right) } : {}),
@@ -210,17 +210,17 @@ export function KeySpace({ data, scaling, present, query }) {
       <div class="tools">
         <Choice label="Time" options={SPANS} value={query.to ? '' : query.span ?? '3600'} onChoose={span => choose({ span, from: '', to: '' })} />
         {isZoomed && <button type="button" onClick={() => choose({ from: '', to: '', low: '', high: '' })}>Zoom out</button>}
-        <span class="quiet">Drag over a part to see more of it</span>
+        <span class="quiet">Drag to zoom</span>
       </div>
       <div class="frame">
-        <div class="axis" aria-hidden="true"><span class="top">{perSecond(all.most)}</span><span class="low">{low}</span><span class="keys">routing keys</span><span class="high">{high}</span></div>
+        <div class="axis" aria-hidden="true"><span class="top">{perSecond(all.maximum)}</span><span class="low">{low}</span><span class="keys">routing keys</span><span class="high">{high}</span></div>
         <div class="plot">
           <canvas ref={canvas} role="img"
-            aria-label={`Writes to each segment from ${moment(all.from)} to ${moment(all.to)}: ${present.length} segments now, ${marks.length} splits and merges, which the table below tells.`}
+            aria-label={`Writes to each segment from ${formatTime(all.from)} to ${formatTime(all.to)}: ${present.length} current segments, ${marks.length} splits and merges, listed in the table below.`}
             onPointerDown={event => {
               drag.current = place(event)
               event.currentTarget.setPointerCapture(event.pointerId)
-            }} onPointerMove={move} onPointerUp={end} onPointerCancel={end} onPointerLeave={() => say('')} />
+            }} onPointerMove={move} onPointerUp={end} onPointerCancel={end} onPointerLeave={() => showStatus('')} />
           {area && <div class="area" style={{
             left: percent(area.left),
             width: percent(area.right - area.left),
@@ -232,16 +232,16 @@ export function KeySpace({ data, scaling, present, query }) {
             return (
               <button type="button" key={`${one.at} ${one.low}`} class={`mark ${one.kind}`} aria-pressed={one === shown}
                 style={{ left: percent((one.at - all.from) / (all.to - all.from)), top: `${TOTAL + GAP + (middle - low) / (high - low) * HEIGHT}px` }}
-                aria-label={`${moment(one.at)}: ${inWords(one)}`} title={`${moment(one.at)}: ${inWords(one)}, because ${one.because}`}
+                aria-label={`${formatTime(one.at)}: ${describeChange(one)}`} title={`${formatTime(one.at)}: ${describeChange(one)}: ${one.because}`}
                 onClick={() => chooseChange(one === shown ? undefined : one)} />
             )
           })}
         </div>
-        <Now segments={present} low={low} high={high} />
+        <CurrentSegments segments={present} low={low} high={high} />
       </div>
       <div class="times" aria-hidden="true">{ticks(all.from, all.to).map(({ part, text }) => <span key={part}>{text}</span>)}</div>
       <p class="said">
-        {shown ? <><strong>{moment(shown.at)} {inWords(shown)}</strong>: {shown.because}.</> : said || <span class="scale">nothing <i /> {perSecond(all.highest)} written to a segment</span>}
+        {shown ? <><strong>{formatTime(shown.at)} {describeChange(shown)}</strong>: {shown.because}.</> : statusText || <span class="scale">0 <i /> {perSecond(all.highest)} written to a segment</span>}
       </p>
     </section>
   )

@@ -1,6 +1,6 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-import { Field, Form } from './parts.jsx'
+import { Field, Form } from './components.jsx'
 import { post } from './server.js'
 
 export function Login({ onDone }) {
@@ -15,8 +15,7 @@ export function Login({ onDone }) {
         <Field label="Password" name="password" type="password" autocomplete="current-password" required />
       </Form>
       <p class="quiet">
-        A server makes the user <code>admin</code> at its first start. His password is in the file that
-        its <code>READY</code> line names.
+        The server creates the user <code>admin</code> on first startup. The password file is listed in the <code>READY</code> line.
       </p>
     </main>
   )

@@ -1,19 +1,19 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// The frame: which view the address names, the way to others, and who is there.
+// Application shell: routing, navigation and login state.
 
 import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { useAddress } from './address.js'
-import { useAsked } from './asked.js'
+import { usePolling } from './polling.js'
 import { Access } from './access.jsx'
 import { Cluster } from './cluster.jsx'
 import { Finder } from './finder.jsx'
 import { Groups, Group } from './groups.jsx'
 import { Login } from './login.jsx'
 import { Overview } from './overview.jsx'
-import { Link } from './parts.jsx'
-import { get, onStranger, remove } from './server.js'
+import { Link } from './components.jsx'
+import { get, onUnauthorized, remove } from './server.js'
 import { Stream } from './stream.jsx'
 import { Streams } from './streams.jsx'
 import { Table, Tables } from './tables.jsx'
@@ -24,11 +24,11 @@ const VIEWS = {
   streams: { name: 'Streams', view: Streams, one: Stream },
   groups: { name: 'Reader groups', view: Groups, one: Group },
   tables: { name: 'Tables', view: Tables, one: Table },
-  cluster: { name: 'Servers', view: Cluster, isOfServer: true },
-  access: { name: 'Access', view: Access, isOfAccess: true }
+  cluster: { name: 'Servers', view: Cluster, requiresServerAccess: true },
+  access: { name: 'Access', view: Access, requiresSecurity: true }
 }
 
-const isMine = (view, me) => (!view.isOfServer || me.seesServer) && (!view.isOfAccess || me.isAsked)
+const canAccess = (view, me) => (!view.requiresServerAccess || me.seesServer) && (!view.requiresSecurity || me.isAsked)
 
 function Frame({ me }) {
   const { parts, query } = useAddress()
@@ -44,11 +44,11 @@ function Frame({ me }) {
       <a class="skip" href="#main" onClick={event => {
         event.preventDefault()
         document.getElementById('main').focus()
-      }}>Skip to what is new here</a>
+      }}>Skip to main content</a>
       <header>
         <Link to={[]} class="name">Headrace</Link>
         <nav aria-label="Views">
-          {Object.entries(VIEWS).filter(([, view]) => isMine(view, me)).map(([key, view]) =>
+          {Object.entries(VIEWS).filter(([, view]) => canAccess(view, me)).map(([key, view]) =>
             <Link key={key} to={key ? [key] : []} aria-current={key === first ? 'page' : undefined}>{view.name}</Link>)}
         </nav>
         <Finder />
@@ -62,7 +62,7 @@ function Frame({ me }) {
       <main id="main" tabIndex={-1}>
         {View
           ? <View key={[first, scope, name].join('/')} scope={scope} name={name} rest={rest} query={query} me={me} />
-          : <p>There is nothing at this address. <Link to={[]}>Go to the overview</Link></p>}
+          : <p>Page not found. <Link to={[]}>Go to the overview</Link></p>}
       </main>
       <footer><a href="/console/licences.txt">Licences</a> <a href="/v1/openapi.json">OpenAPI</a></footer>
     </>
@@ -70,13 +70,13 @@ function Frame({ me }) {
 }
 
 function Console() {
-  const [isStranger, setStranger] = useState(false)
-  const me = useAsked(() => get('/v1/login'), ['me'], 0)
-  useEffect(() => onStranger(() => setStranger(true)), [])
-  if (isStranger || me.value?.principal === 'nobody') {
+  const [needsLogin, setNeedsLogin] = useState(false)
+  const me = usePolling(() => get('/v1/login'), ['me'], 0)
+  useEffect(() => onUnauthorized(() => setNeedsLogin(true)), [])
+  if (needsLogin || me.value?.principal === 'nobody') {
     return <Login onDone={() => {
-      setStranger(false)
-      me.again()
+      setNeedsLogin(false)
+      me.refresh()
     }} />
   }
   if (me.value) {

@@ -1,25 +1,25 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// The newest events of a stream. Streams are read forwards only, and nobody knows where the last hundred events begin.
+// Finds a stream's newest events. Streams can only be read forwards and are not indexed by event count.
 
 import { get } from './server.js'
 
 const PAGE = 1000
-const MOST_PAGES = 10
+const MAX_PAGES = 10
 
-/** The server ends a page with the event that brings it to this size. */
+/** The server ends a page once it reaches this size. */
 const PAGE_CHARACTERS = 1 << 20
 
-/** How far to look back, one after the other, up to a day. */
+/** Successive lookback windows, up to one day. */
 export const WINDOWS_SECONDS = [10, 60, 600, 3600, 86_400]
 
 const isFull = events => events.length === PAGE
   || events.reduce((sum, { position, text, base64 }) => sum + position.length + (text ?? base64).length, 0) >= PAGE_CHARACTERS
 
-/** Reads to the end, unless that is too far, and keeps the last events. */
-async function toEnd(path, from) {
+/** Reads to the tail or the page limit and keeps the last events. */
+async function readToTail(path, from) {
   let read = { events: [], next: from, isAtEnd: false }
-  for (let page = 0; page < MOST_PAGES && !read.isAtEnd; page++) {
+  for (let page = 0; page < MAX_PAGES && !read.isAtEnd; page++) {
     const { events, next } = await get(path, { from: read.next, limit: PAGE })
     read = { events: [...read.events, ...events].slice(-PAGE), next, isAtEnd: !isFull(events) }
   }
@@ -27,16 +27,16 @@ async function toEnd(path, from) {
 }
 
 /**
- * Looks further and further back until there are enough events, or too many to read through.
+ * Widens the lookback window until it contains enough events or exceeds the scan limit.
  *
- * @param windows seconds to look back; Infinity for the whole stream
- * @returns {{events: object[], next: string, isAtEnd: boolean, lacksOlder?: boolean}} the oldest event first. Without `isAtEnd` there
- *   are newer ones, and the page has to say so. With `lacksOlder` they are fewer than wanted, although there are more.
+ * @param windows lookback windows in seconds; Infinity for the entire stream
+ * @returns {{events: object[], next: string, isAtEnd: boolean, lacksOlder?: boolean}} events, oldest first. If `isAtEnd` is
+ * false, newer events exist and the caller must indicate that. `lacksOlder` means the scan limit cut the result short.
  */
 export async function newest(path, wanted, windows) {
   let found
   for (const seconds of windows) {
-    const read = await toEnd(path, seconds === Infinity ? 'earliest' : `time:${new Date(Date.now() - seconds * 1000).toISOString()}`)
+    const read = await readToTail(path, seconds === Infinity ? 'earliest' : `time:${new Date(Date.now() - seconds * 1000).toISOString()}`)
     if (!read.isAtEnd) {
       return found?.events.length > 0 ? { ...found, lacksOlder: true } : read
     }

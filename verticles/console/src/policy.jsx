@@ -1,15 +1,15 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// Settings of a stream: in words, as a form, and as a command line.
+// Renders stream settings as text, form fields and CLI options.
 
 import { useState } from 'preact/hooks'
-import { Field } from './parts.jsx'
+import { Field } from './components.jsx'
 
 const UNITS = { BY_RATE_IN_EVENTS_PER_SEC: 'events/s', BY_RATE_IN_KBYTES_PER_SEC: 'KB/s' }
 
 export const scaling = ({ type, targetRate }) => type === 'FIXED_NUM_SEGMENTS'
-  ? 'by hand'
-  : `above ${targetRate} ${UNITS[type]} a segment`
+  ? 'manual'
+  : `above ${targetRate} ${UNITS[type]} per segment`
 
 const period = ({ days = 0, hours = 0, minutes = 0 }) =>
   [[days, 'd'], [hours, 'h'], [minutes, 'min']].filter(([number]) => number > 0).map(part => part.join(' ')).join(' ') || '0 min'
@@ -17,9 +17,9 @@ const period = ({ days = 0, hours = 0, minutes = 0 }) =>
 const kept = (policy, value, time) => policy.type === 'LIMITED_SIZE_MB' ? `${policy[value]} MiB` : period(policy[time] ?? { days: policy[value] })
 
 export const retention = policy => !policy
-  ? 'keeps everything'
+  ? 'unlimited'
   : `${kept(policy, 'value', 'timeBasedRetention')}${policy.maxValue || policy.maxTimeBasedRetention
-    ? `, ${kept(policy, 'maxValue', 'maxTimeBasedRetention')} for readers that are behind` : ''}`
+    ? `, ${kept(policy, 'maxValue', 'maxTimeBasedRetention')} for lagging readers` : ''}`
 
 const MINUTES = { days: 1440, hours: 60, minutes: 1 }
 const SUFFIXES = { days: 'd', hours: 'h', minutes: 'min', size: 'MiB' }
@@ -28,26 +28,26 @@ const inMinutes = ({ days = 0, hours = 0, minutes = 0 }) => days * MINUTES.days 
 
 const asPeriod = all => ({ days: Math.floor(all / MINUTES.days), hours: Math.floor(all % MINUTES.days / MINUTES.hours), minutes: all % MINUTES.hours })
 
-/** What is kept at least and at most, in the largest unit that leaves no rest. A maximum of 0 is none. */
+/** Returns the minimum and maximum retention in the largest unit that divides both. A maximum of 0 means unlimited. */
 function amounts(policy) {
   if (!policy) {
-    return { unit: 'all', least: 7, most: 0 }
+    return { unit: 'all', minimum: 7, maximum: 0 }
   }
   if (policy.type === 'LIMITED_SIZE_MB') {
-    return { unit: 'size', least: policy.value, most: policy.maxValue ?? 0 }
+    return { unit: 'size', minimum: policy.value, maximum: policy.maxValue ?? 0 }
   }
-  const least = inMinutes(policy.timeBasedRetention ?? { days: policy.value })
-  const most = inMinutes(policy.maxTimeBasedRetention ?? { days: policy.maxValue })
-  const [unit, size] = Object.entries(MINUTES).find(([, size]) => least % size === 0 && most % size === 0)
-  return { unit, least: least / size, most: most / size }
+  const minimum = inMinutes(policy.timeBasedRetention ?? { days: policy.value })
+  const maximum = inMinutes(policy.maxTimeBasedRetention ?? { days: policy.maxValue })
+  const [unit, size] = Object.entries(MINUTES).find(([, size]) => minimum % size === 0 && maximum % size === 0)
+  return { unit, minimum: minimum / size, maximum: maximum / size }
 }
 
-function retentionOf(unit, least, most) {
+function retentionOf(unit, minimum, maximum) {
   if (unit === 'size') {
-    return { type: 'LIMITED_SIZE_MB', value: least, ...(most > 0 && { maxValue: most }) }
+    return { type: 'LIMITED_SIZE_MB', value: minimum, ...(maximum > 0 && { maxValue: maximum }) }
   }
-  const [min, max] = [least, most].map(amount => asPeriod(amount * MINUTES[unit]))
-  return { type: 'LIMITED_DAYS', value: min.days, timeBasedRetention: min, ...(most > 0 && { maxValue: max.days, maxTimeBasedRetention: max }) }
+  const [min, max] = [minimum, maximum].map(amount => asPeriod(amount * MINUTES[unit]))
+  return { type: 'LIMITED_DAYS', value: min.days, timeBasedRetention: min, ...(maximum > 0 && { maxValue: max.days, maxTimeBasedRetention: max }) }
 }
 
 /** The options of `headrace stream create` and `update` for these settings. */
@@ -55,12 +55,12 @@ export function asOptions({ scalingPolicy: { type, targetRate, scaleFactor, minS
   const size = type === 'FIXED_NUM_SEGMENTS'
     ? `--segments ${minSegments}`
     : `--rate-${type === 'BY_RATE_IN_EVENTS_PER_SEC' ? `events ${targetRate}` : `bytes ${targetRate}KiB`} --scale-factor ${scaleFactor} --min-segments ${minSegments}`
-  const { unit, least, most } = amounts(retentionPolicy)
-  const keeps = retentionPolicy ? ` --retention ${least}${SUFFIXES[unit]}${most > 0 ? ` --retention-max ${most}${SUFFIXES[unit]}` : ''}` : ''
+  const { unit, minimum, maximum } = amounts(retentionPolicy)
+  const keeps = retentionPolicy ? ` --retention ${minimum}${SUFFIXES[unit]}${maximum > 0 ? ` --retention-max ${maximum}${SUFFIXES[unit]}` : ''}` : ''
   return size + keeps + streamTags.map(tag => ` --tag ${tag}`).join('')
 }
 
-/** How the values of the fields below are told to the server. */
+/** Converts form values to a request body. */
 export function settingsOf({ type, targetRate, scaleFactor, minSegments, keep, keepValue, keepMost, tags }) {
   return {
     scalingPolicy: type === 'FIXED_NUM_SEGMENTS'
@@ -72,15 +72,15 @@ export function settingsOf({ type, targetRate, scaleFactor, minSegments, keep, k
 }
 
 const HINTS = {
-  FIXED_NUM_SEGMENTS: 'More segments take more writers and readers side by side. Events with one routing key stay in order.',
-  BY_RATE_IN_EVENTS_PER_SEC: 'A segment with more events than this for some minutes splits; neighbours with few merge.',
-  BY_RATE_IN_KBYTES_PER_SEC: 'A segment with more KB than this for some minutes splits; neighbours with little merge.'
+  FIXED_NUM_SEGMENTS: 'More segments allow more parallel writers and readers. Events with the same routing key stay in order.',
+  BY_RATE_IN_EVENTS_PER_SEC: 'A segment splits after exceeding this rate for several minutes; adjacent segments with low load merge.',
+  BY_RATE_IN_KBYTES_PER_SEC: 'A segment splits after exceeding this rate for several minutes; adjacent segments with low load merge.'
 }
 
-/** The fields begin with the settings `of`, and do not follow them: other settings need another key. */
+/** `of` only sets the initial values; change the component key to load other settings. */
 export function SettingsFields({ of = { scalingPolicy: { type: 'FIXED_NUM_SEGMENTS', minSegments: 1 } } }) {
   const { type: first, targetRate = 1000, scaleFactor = 2, minSegments } = of.scalingPolicy
-  const { unit, least, most } = amounts(of.retentionPolicy)
+  const { unit, minimum, maximum } = amounts(of.retentionPolicy)
   const [type, setType] = useState(first)
   const [keep, setKeep] = useState(unit)
   const isFixed = type === 'FIXED_NUM_SEGMENTS'
@@ -88,14 +88,14 @@ export function SettingsFields({ of = { scalingPolicy: { type: 'FIXED_NUM_SEGMEN
     <>
       <fieldset>
         <legend>Segments</legend>
-        <Field label="Split and merge" name="type" value={type} onChange={event => setType(event.currentTarget.value)}>
-          <option value="FIXED_NUM_SEGMENTS">by hand</option>
+        <Field label="Scaling policy" name="type" value={type} onChange={event => setType(event.currentTarget.value)}>
+          <option value="FIXED_NUM_SEGMENTS">manual</option>
           <option value="BY_RATE_IN_EVENTS_PER_SEC">by events per second</option>
           <option value="BY_RATE_IN_KBYTES_PER_SEC">by KB per second</option>
         </Field>
-        {!isFixed && <Field label={`Most ${UNITS[type]} for a segment`} name="targetRate" type="number" min={1} defaultValue={targetRate} required />}
-        {!isFixed && <Field label="A split makes" name="scaleFactor" type="number" min={2} max={100} defaultValue={Math.max(2, scaleFactor)} required />}
-        <Field label={isFixed ? 'Segments' : 'At least'} name="minSegments" type="number" min={1} max={10000} defaultValue={minSegments} required />
+        {!isFixed && <Field label={`Target ${UNITS[type]} per segment`} name="targetRate" type="number" min={1} defaultValue={targetRate} required />}
+        {!isFixed && <Field label="Scale factor" name="scaleFactor" type="number" min={2} max={100} defaultValue={Math.max(2, scaleFactor)} required />}
+        <Field label={isFixed ? 'Segments' : 'Minimum segments'} name="minSegments" type="number" min={1} max={10000} defaultValue={minSegments} required />
         <p class="hint">{HINTS[type]}</p>
       </fieldset>
       <fieldset>
@@ -107,13 +107,13 @@ export function SettingsFields({ of = { scalingPolicy: { type: 'FIXED_NUM_SEGMEN
           <option value="minutes">minutes</option>
           <option value="size">MiB</option>
         </Field>
-        {keep !== 'all' && <Field label="How many" name="keepValue" type="number" min={1} defaultValue={least} required />}
-        {keep !== 'all' && <Field label="At most, even if not read" name="keepMost" type="number" min={1} defaultValue={most || ''} placeholder="no limit" />}
-        <p class="hint">{keep === 'all' ? 'Nothing is deleted by itself.' : 'Older events are deleted, except those that a reader group which holds up retention has not read.'}</p>
+        {keep !== 'all' && <Field label="Amount" name="keepValue" type="number" min={1} defaultValue={minimum} required />}
+        {keep !== 'all' && <Field label="Maximum, including unread data" name="keepMost" type="number" min={1} defaultValue={maximum || ''} placeholder="no limit" />}
+        <p class="hint">{keep === 'all' ? 'Events are never deleted automatically.' : 'Older events are deleted once all subscribing reader groups have read them.'}</p>
       </fieldset>
       <fieldset>
         <legend>Tags</legend>
-        <Field label="Words to find it by" name="tags" defaultValue={(of.tags ?? []).join(' ')} />
+        <Field label="Tags (space-separated)" name="tags" defaultValue={(of.tags ?? []).join(' ')} />
       </fieldset>
     </>
   )

@@ -1,14 +1,14 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// What the server offers over HTTP: /health, /metrics/history, and what /v1/openapi.json describes.
+// HTTP client for /health, /metrics/history and the API described by /v1/openapi.json.
 
 export const scopePath = scope => `/v1/scopes/${encodeURIComponent(scope)}`
 export const streamPath = (scope, stream) => `${scopePath(scope)}/streams/${encodeURIComponent(stream)}`
 export const groupPath = (scope, group) => `${scopePath(scope)}/readergroups/${encodeURIComponent(group)}`
 export const tablePath = (scope, table) => `${scopePath(scope)}/kvtables/${encodeURIComponent(table)}`
 
-/** An answer that is an error, with the words of the server. */
-export class Refusal extends Error {
+/** An error response with the server's message. */
+export class HttpError extends Error {
   constructor(status, message) {
     super(message)
     this.status = status
@@ -17,41 +17,41 @@ export class Refusal extends Error {
 
 const listeners = new Set()
 
-/** Has something called when the server wants to know who is there. Returns what ends that. */
-export function onStranger(listener) {
+/** Registers a listener for 401 responses. Returns a function that unregisters it. */
+export function onUnauthorized(listener) {
   listeners.add(listener)
   return () => listeners.delete(listener)
 }
 
-async function ask(path, options) {
-  let answer
+async function send(path, options) {
+  let response
   try {
-    answer = await fetch(path, options)
+    response = await fetch(path, options)
   } catch {
-    throw new Refusal(0, 'The server does not answer. This page goes on trying.')
+    throw new HttpError(0, 'The server is not responding. Retrying…')
   }
-  if (answer.status === 401) {
+  if (response.status === 401) {
     listeners.forEach(listener => listener())
   }
-  return answer
+  return response
 }
 
 async function call(method, path, body, type = 'application/json') {
-  const answer = await ask(path, { method, body, headers: body === undefined ? {} : { 'Content-Type': type } })
-  const text = await answer.text()
+  const response = await send(path, { method, body, headers: body === undefined ? {} : { 'Content-Type': type } })
+  const text = await response.text()
   let json = {}
   try {
     json = text ? JSON.parse(text) : {}
   } catch {
     json = { detail: text }
   }
-  if (!answer.ok) {
-    throw new Refusal(answer.status, json.detail ?? `The server answers ${answer.status}.`)
+  if (!response.ok) {
+    throw new HttpError(response.status, json.detail ?? `The server returned HTTP ${response.status}.`)
   }
   return json
 }
 
-/** A path with parameters; those that are undefined are left out. */
+/** Appends query parameters to a path, omitting undefined and empty values. */
 export function withQuery(path, parameters) {
   const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value !== undefined && value !== ''))
   return query.size > 0 ? `${path}?${query}` : path
@@ -62,27 +62,28 @@ export const post = (path, json) => call('POST', path, JSON.stringify(json))
 export const put = (path, json) => call('PUT', path, JSON.stringify(json))
 export const remove = path => call('DELETE', path)
 
-const MOST_NODES = 20
+const MAX_NODES = 20
 
 async function health(node) {
-  const answer = await ask(withQuery('/health', { node }))
-  const json = await answer.json()
-  // One that is not well says how it is with 503.
+  const response = await send(withQuery('/health', { node }))
+  const json = await response.json()
+  // An unhealthy node responds with 503 but still includes its health report.
   if (!json.partitions) {
-    throw new Refusal(answer.status, json.detail)
+    throw new HttpError(response.status, json.detail)
   }
   return json
 }
 
 /**
- * How all nodes are, also those that are not well: first the one that has this page, which asks the others.
+ * Returns the health of all nodes, including unhealthy ones. The node serving this page comes first and proxies the other
+ * requests.
  *
- * @returns {{node?: string, health?: object, problem?: string}[]} a single server has no name
+ * @returns {{node?: string, health?: object, problem?: string}[]} `node` is undefined for a standalone server
  */
-export async function healths() {
+export async function fetchNodeHealth() {
   const own = await health()
   const { node, nodes = [] } = own.cluster ?? {}
-  const others = await Promise.all(nodes.filter(other => other !== node).slice(0, MOST_NODES).map(async other => {
+  const others = await Promise.all(nodes.filter(other => other !== node).slice(0, MAX_NODES).map(async other => {
     try {
       return { node: other, health: await health(other) }
     } catch (error) {
@@ -92,7 +93,7 @@ export async function healths() {
   return [{ node, health: own }, ...others]
 }
 
-/** Stores an event; returns when it is durable. */
+/** Writes an event; resolves once it is durable. */
 export const publish = (scope, stream, key, text) =>
   call('POST', withQuery(`${streamPath(scope, stream)}/events`, { routingKey: key }), text, 'text/plain')
 
@@ -100,12 +101,12 @@ export const publish = (scope, stream, key, text) =>
 export const putEntry = (scope, table, key, text) =>
   call('PUT', withQuery(`${tablePath(scope, table)}/entry`, key), text, 'application/octet-stream')
 
-const AT_A_TIME = 3
+const MAX_CONCURRENT_REQUESTS = 3
 const waiting = []
 let running = 0
 
-/** The same as `get`, for questions that may be many: these take turns. */
-export function getInTurn(path, parameters) {
+/** Like `get`, but limits the number of concurrent requests. */
+export function getQueued(path, parameters) {
   return new Promise((resolve, reject) => {
     waiting.push(() => get(path, parameters).then(resolve, reject).finally(() => {
       running--
@@ -116,7 +117,7 @@ export function getInTurn(path, parameters) {
 }
 
 function next() {
-  while (running < AT_A_TIME && waiting.length > 0) {
+  while (running < MAX_CONCURRENT_REQUESTS && waiting.length > 0) {
     running++
     waiting.shift()()
   }

@@ -1,55 +1,55 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// Streams of all scopes. Only those in sight ask the server how they are.
+// Stream list across all scopes. Only visible rows poll the server.
 
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { choose, go } from './address.js'
-import { useAsked } from './asked.js'
-import { Beginning } from './overview.jsx'
-import { Commands, Field, Form, Link, More, Title, useInSight, Waiting } from './parts.jsx'
+import { usePolling } from './polling.js'
+import { GettingStarted } from './overview.jsx'
+import { Commands, Field, Form, Link, Collapsible, Title, useInViewport, Loader } from './components.jsx'
 import { SettingsFields, asOptions, settingsOf } from './policy.jsx'
-import { get, getInTurn, post, remove, scopePath, streamPath } from './server.js'
+import { get, getQueued, post, remove, scopePath, streamPath } from './server.js'
 import { bytes, perSecond, plural } from './units.js'
 
-const AT_FIRST = 100
-const MOST = 1000
-const LOOK_MILLIS = 5000
+const INITIAL_LIMIT = 100
+const MAX_RESULTS = 1000
+const REFRESH_MILLIS = 5000
 
-/** The second look comes soon, since there is no rate before. */
+/** The first interval is short because a rate requires two samples. */
 const FIRST_MILLIS = 1000
-const PAUSE_MILLIS = 150
+const DEBOUNCE_MILLIS = 150
 
-/** How a stream is, and how fast it grows: from two looks. */
-export function useGrowth(scope, name, isSeen = true, millis = LOOK_MILLIS) {
+/** Polls a stream's state and derives its write rate from consecutive samples. */
+export function useStreamStats(scope, name, isVisible = true, millis = REFRESH_MILLIS) {
   const before = useRef()
-  const looks = useRef(0)
-  const asked = useAsked(async () => {
-    if (!isSeen) {
-      return before.current?.told
+  const sampleCount = useRef(0)
+  const result = usePolling(async () => {
+    if (!isVisible) {
+      return before.current?.stats
     }
-    const extent = await getInTurn(`${streamPath(scope, name)}/segments`)
+    const extent = await getQueued(`${streamPath(scope, name)}/segments`)
     const now = performance.now()
     const ends = new Map(extent.segments.map(({ segment, to }) => [segment, to]))
     const last = before.current
     const passed = last ? (now - last.now) / 1000 : 0
-    // One that is new has been empty.
+    // A new segment starts at offset 0.
     const segments = extent.segments.map(one => ({ ...one, rate: last ? Math.max(0, one.to - (last.ends.get(one.segment) ?? 0)) / passed : undefined }))
-    const told = { ...extent, segments, rate: last ? segments.reduce((sum, one) => sum + one.rate, 0) : undefined }
-    before.current = { now, ends, told }
-    looks.current++
-    return told
-  }, [scope, name], looks.current < 1 ? FIRST_MILLIS : millis)
+    const stats = { ...extent, segments, rate: last ? segments.reduce((sum, one) => sum + one.rate, 0) : undefined }
+    before.current = { now, ends, stats }
+    sampleCount.current++
+    return stats
+  }, [scope, name], sampleCount.current < 1 ? FIRST_MILLIS : millis)
   useEffect(() => {
-    if (isSeen) {
-      asked.again()
+    if (isVisible) {
+      result.refresh()
     }
-  }, [isSeen])
-  return asked
+  }, [isVisible])
+  return result
 }
 
 function Row({ scope, name, readers }) {
-  const [element, isInSight] = useInSight()
-  const { value, error } = useGrowth(scope, name, isInSight)
+  const [element, isInViewport] = useInViewport()
+  const { value, error } = useStreamStats(scope, name, isInViewport)
   return (
     <tr ref={element}>
       <td><Link to={['streams', scope, name]}><span class="quiet">{scope}/</span>{name}</Link></td>
@@ -61,12 +61,12 @@ function Row({ scope, name, readers }) {
   )
 }
 
-/** How many reader groups read each stream, by its full name. */
+/** Returns the reader groups of each stream, keyed by qualified stream name. */
 export function useReaders() {
-  return useAsked(async () => {
+  return usePolling(async () => {
     const { found } = await get('/v1/search', { kind: 'group', limit: 100 })
     const all = await Promise.all(found.map(({ scope, name }) =>
-      getInTurn(`${scopePath(scope)}/readergroups/${encodeURIComponent(name)}`).catch(() => ({ streamList: [] }))))
+      getQueued(`${scopePath(scope)}/readergroups/${encodeURIComponent(name)}`).catch(() => ({ streamList: [] }))))
     const readers = new Map()
     all.forEach(({ streamList, scopeName, readerGroupName }) =>
       streamList.forEach(stream => readers.set(stream, [...readers.get(stream) ?? [], `${scopeName}/${readerGroupName}`])))
@@ -75,10 +75,10 @@ export function useReaders() {
 }
 
 function Create({ scope }) {
-  const scopes = useAsked(() => get('/v1/scopes').catch(() => ({ scopes: [] })), ['scopes'], 0)
+  const scopes = usePolling(() => get('/v1/scopes').catch(() => ({ scopes: [] })), ['scopes'], 0)
   const create = async ({ scopeName, streamName, ...others }) => {
     await post('/v1/scopes', { scopeName }).catch(error => {
-      // It is there already, or only an administrator may make one; then the next call says what is wrong.
+      // The scope already exists or the user cannot create scopes. The next call reports any real problem.
       if (![409, 403].includes(error.status)) {
         throw error
       }
@@ -87,25 +87,25 @@ function Create({ scope }) {
     go(['streams', scopeName, streamName])
   }
   return (
-    <More title="New stream">
+    <Collapsible title="New stream">
       <Form button="Create stream" action={create}>
-        <Field label="Scope" name="scopeName" list="scopes" defaultValue={scope} required hint="A new one is made." />
+        <Field label="Scope" name="scopeName" list="scopes" defaultValue={scope} required hint="Created if it does not exist." />
         <datalist id="scopes">{scopes.value?.scopes.map(one => <option key={one.scopeName} value={one.scopeName} />)}</datalist>
         <Field label="Name" name="streamName" required pattern="[A-Za-z0-9.\-]+" title="Letters, digits, dots and hyphens" />
         <SettingsFields />
       </Form>
-    </More>
+    </Collapsible>
   )
 }
 
-/** Also those without a stream, which no search finds. */
+/** Lists all scopes, including empty ones, which search does not return. */
 function Scopes() {
-  const asked = useAsked(() => get('/v1/scopes'), ['scopes'], 0)
+  const result = usePolling(() => get('/v1/scopes'), ['scopes'], 0)
   return (
     <>
-      <Waiting asked={asked}>{({ scopes, continuationToken }) => (
+      <Loader result={result}>{({ scopes, continuationToken }) => (
         <p>{scopes.map(({ scopeName }, i) => <span key={scopeName}>{i > 0 && ', '}<Link to={['streams', scopeName]}>{scopeName}</Link></span>)}{continuationToken && ' and more'}</p>
-      )}</Waiting>
+      )}</Loader>
       <Form button="Create scope" action={async ({ newScope }) => {
         await post('/v1/scopes', { scopeName: newScope })
         go(['streams', newScope])
@@ -114,33 +114,33 @@ function Scopes() {
   )
 }
 
-/** What is in it asks the server only when it is open. */
-function ScopesWhenOpen() {
+/** Loads the scopes only when expanded. */
+function LazyScopes() {
   const [isOpen, open] = useState(false)
-  return <More title="Scopes" onToggle={event => open(event.currentTarget.open)}>{isOpen && <Scopes />}</More>
+  return <Collapsible title="Scopes" onToggle={event => open(event.currentTarget.open)}>{isOpen && <Scopes />}</Collapsible>
 }
 
 export function Streams({ scope, query }) {
-  const [limit, setLimit] = useState(AT_FIRST)
+  const [limit, setLimit] = useState(INITIAL_LIMIT)
   const text = query.text ?? ''
   const [typed, type] = useState(text)
   const timer = useRef()
   const input = useRef()
-  const asked = useAsked(() => get('/v1/search', { kind: 'stream', text: [scope && `${scope}/`, text].filter(part => part).join(' '), limit }), [scope, text, limit], 10_000)
+  const result = usePolling(() => get('/v1/search', { kind: 'stream', text: [scope && `${scope}/`, text].filter(part => part).join(' '), limit }), [scope, text, limit], 10_000)
   const readers = useReaders()
   useEffect(() => () => clearTimeout(timer.current), [])
   const search = event => {
     const next = event.currentTarget.value
     type(next)
     clearTimeout(timer.current)
-    timer.current = setTimeout(() => choose({ text: next }), PAUSE_MILLIS)
+    timer.current = setTimeout(() => choose({ text: next }), DEBOUNCE_MILLIS)
   }
   return (
     <>
       <Title>{scope ? <>Streams in {scope}</> : 'Streams'}</Title>
       <input ref={input} class="search" type="search" aria-label="Search by name or tag" placeholder="Part of a name, or tag:WORD" value={typed} onInput={search} />
-      <Waiting asked={asked}>{({ found, isComplete }) => found.length === 0
-        ? text || scope ? <p role="status">No stream has such a name{scope && <> in {scope}</>}.</p> : <Beginning />
+      <Loader result={result}>{({ found, isComplete }) => found.length === 0
+        ? text || scope ? <p role="status">No matching streams{scope && <> in {scope}</>}.</p> : <GettingStarted />
         : (
           <>
             <div class="scroll">
@@ -150,20 +150,20 @@ export function Streams({ scope, query }) {
               </table>
             </div>
             <p class="quiet" role="status">
-              {isComplete ? plural(found.length, 'stream') : `The first ${found.length}. There are more: search for a part of the name. `}
-              {!isComplete && limit < MOST && <button type="button" class="plain" onClick={() => setLimit(MOST)}>Show up to {MOST}</button>}
+              {isComplete ? plural(found.length, 'stream') : `Showing the first ${found.length}. Search by name to narrow the results. `}
+              {!isComplete && limit < MAX_RESULTS && <button type="button" class="plain" onClick={() => setLimit(MAX_RESULTS)}>Show up to {MAX_RESULTS}</button>}
             </p>
           </>
-        )}</Waiting>
+        )}</Loader>
       <Create scope={scope} />
-      {!scope && <ScopesWhenOpen />}
+      {!scope && <LazyScopes />}
       {scope && (
-        <More title="Delete this scope">
-          <Form button="Delete scope" isBad sure={`Delete the scope ${scope}? It must be empty.`} action={async () => {
+        <Collapsible title="Delete this scope">
+          <Form button="Delete scope" isCritical confirmation={`Delete the scope ${scope}? It must be empty.`} action={async () => {
             await remove(scopePath(scope))
             go(['streams'])
           }} />
-        </More>
+        </Collapsible>
       )}
       <Commands of={[`./headrace stream list ${scope ?? 'SCOPE'}`, `./headrace stream create ${scope ?? 'SCOPE'}/STREAM ${asOptions({ scalingPolicy: { type: 'FIXED_NUM_SEGMENTS', minSegments: 2 } })}`]} />
     </>

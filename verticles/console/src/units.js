@@ -1,6 +1,6 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// Numbers and times in words.
+// Number and time formatting.
 
 const UNITS = ['B', 'KB', 'MB', 'GB', 'TB', 'PB']
 
@@ -27,7 +27,7 @@ export function count(number) {
 
 const SPANS = [[86400, 'd'], [3600, 'h'], [60, 'min'], [1, 's']]
 
-/** A time span in its two largest units. */
+/** Formats a duration using its two largest units. */
 export function seconds(number) {
   if (number < 1) {
     return number === 0 ? '0 s' : number < 0.001 ? `${digits(number * 1e6)} µs` : `${digits(number * 1e3)} ms`
@@ -49,8 +49,8 @@ const isToday = date => date.toDateString() === new Date().toDateString()
 
 const clock = { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' }
 
-/** A moment of this day by the clock, others with their date. */
-export function moment(millis, withSeconds = true) {
+/** Formats a timestamp, omitting the date if it is today. */
+export function formatTime(millis, withSeconds = true) {
   const date = new Date(millis)
   return date.toLocaleString('en-GB', {
     ...clock,

@@ -1,15 +1,15 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// What a program does that has nothing but the WebSocket and the fetch of its platform. Runs in a browser and in Node; what
-// it has seen is judged by OutsideClientsIT.
+// Client scenarios that use only the platform's WebSocket and fetch. Runs in a browser and in Node; OutsideClientsIT
+// verifies the results.
 
 const COUNT = 20
 const KEYS = 4
 
 const OPS = { publish: 1, subscribe: 2, permit: 3, producer: 5 }
-const ANSWERS = { 129: 'published', 130: 'subscribed', 133: 'producer', 254: 'event', 255: 'error' }
+const RESPONSES = { 129: 'published', 130: 'subscribed', 133: 'producer', 254: 'event', 255: 'error' }
 
-/** A connection whose messages are waited for one after another. */
+/** WebSocket wrapper for awaiting messages in order. */
 class Peer {
   static open(url, protocol) {
     const socket = new WebSocket(url, protocol)
@@ -52,7 +52,7 @@ class Peer {
   async expect(op) {
     const message = await this.next()
     if (message.op !== op) {
-      throw new Error('not ' + op + ' but ' + JSON.stringify(message))
+      throw new Error('expected ' + op + ', got ' + JSON.stringify(message))
     }
     return message
   }
@@ -86,24 +86,24 @@ function decode(buffer) {
   const end = 6 + new DataView(buffer).getUint32(2)
   const code = new Uint8Array(buffer)[1]
   const fields = new TextDecoder().decode(new Uint8Array(buffer, 6, end - 6))
-  return { ...JSON.parse(fields || '{}'), op: ANSWERS[code], bytes: new Uint8Array(buffer, end) }
+  return { ...JSON.parse(fields || '{}'), op: RESPONSES[code], bytes: new Uint8Array(buffer, end) }
 }
 
 const numbers = count => Array.from({ length: count }, (nothing, i) => i)
 
 const hex = bytes => Array.from(bytes, byte => byte.toString(16).padStart(2, '0')).join('')
 
-/** Publishes with keys, and reads with permits; then again from the tenth event on. */
+/** Publishes with routing keys, reads with permits, then resumes after the tenth event. */
 async function plain({ socket, scope }) {
   const stream = scope + '/plain'
   const peer = await Peer.open(socket, 'headrace.json.v1')
   numbers(COUNT).forEach(i =>
     peer.send({ op: 'publish', id: 'p' + i, stream, key: 'key-' + (i % KEYS), text: String(i) }))
-  const published = (await peer.expectAll('published', COUNT)).map(answer => answer.id)
+  const published = (await peer.expectAll('published', COUNT)).map(response => response.id)
   peer.send({ op: 'subscribe', id: 's', stream, from: 'earliest', permits: 5 })
   await peer.expect('subscribed')
   const events = await peer.expectAll('event', 5)
-  // Nothing else has come when a later question is answered.
+  // A round trip verifies that no events beyond the permits were sent.
   peer.send({ op: 'publish', id: 'last', stream: scope + '/other', text: 'x' })
   await peer.expect('published')
   peer.send({ op: 'permit', id: 's', permits: COUNT })
@@ -117,7 +117,7 @@ async function plain({ socket, scope }) {
   return { published, read: events.map(event => event.text), resumed: resumed.map(event => event.text) }
 }
 
-/** Loses its connection with answers under way, and sends all that was not acknowledged, and some that was, again. */
+/** Disconnects with responses in flight, then resends both acknowledged and unacknowledged events. */
 async function numbered({ socket, scope }) {
   const stream = scope + '/numbered'
   const publish = (peer, i) =>
@@ -132,23 +132,23 @@ async function numbered({ socket, scope }) {
   second.send({ op: 'producer', id: 'o', stream, producer: 'outside' })
   const { last } = await second.expect('producer')
   numbers(2 * COUNT).forEach(i => publish(second, i))
-  const answers = await second.expectAll('published', 2 * COUNT)
+  const responses = await second.expectAll('published', 2 * COUNT)
   second.close()
   return {
     last,
-    sequences: answers.map(answer => answer.sequence),
-    duplicates: answers.filter(answer => answer.duplicate).map(answer => answer.sequence)
+    sequences: responses.map(response => response.sequence),
+    duplicates: responses.filter(response => response.duplicate).map(response => response.sequence)
   }
 }
 
-/** Bytes that are no text, there and back. */
+/** Round-trips binary payloads. */
 async function binary({ socket, scope }) {
   const stream = scope + '/binary'
   const peer = await Peer.open(socket, 'headrace.binary.v1')
   const sent = [new Uint8Array(), Uint8Array.from(numbers(256)), new Uint8Array(70000).fill(255)]
   sent.forEach((bytes, i) =>
     peer.send({ op: 'publish', id: 'p' + i, stream, key: 'k', producer: 'bytes', sequence: i + 1, bytes }))
-  const published = (await peer.expectAll('published', sent.length)).map(answer => answer.sequence)
+  const published = (await peer.expectAll('published', sent.length)).map(response => response.sequence)
   peer.send({ op: 'subscribe', id: 's', stream, from: 'earliest', permits: 1 })
   await peer.expect('subscribed')
   const events = [await peer.expect('event')]
@@ -165,13 +165,13 @@ async function binary({ socket, scope }) {
   }
 }
 
-/** Follows a stream of events through a lost connection. */
+/** Tails an event stream across a connection loss. */
 async function tail({ http, cuttable, scope }, here, follow) {
   const path = '/v1/scopes/' + scope + '/streams/tail/events'
   const publish = async i => {
-    const answer = await fetch(http + path + '?routingKey=k', { method: 'POST', body: String(i) })
-    if (answer.status !== 201) {
-      throw new Error('published with ' + answer.status)
+    const response = await fetch(http + path + '?routingKey=k', { method: 'POST', body: String(i) })
+    if (response.status !== 201) {
+      throw new Error('publish failed with status ' + response.status)
     }
   }
   const texts = []
@@ -198,11 +198,11 @@ async function tail({ http, cuttable, scope }, here, follow) {
 }
 
 /**
- * Does all, and tells what came of it.
+ * Runs all scenarios and reports the results.
  *
- * @param here the server of the test
- * @param follow reads a stream of events: takes its URL and a function that gets each text, and returns one that says how
- *     many connections that has taken so far
+ * @param here test server URL
+ * @param follow takes an event stream URL and an event callback; returns a function that reports the number of connections
+ * used
  */
 export async function run(here, follow) {
   const config = await (await fetch(here + '/config')).json()

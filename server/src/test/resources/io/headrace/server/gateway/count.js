@@ -1,6 +1,6 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// Counts the events that a page asks for on WebSockets, and those that it gets.
+// Counts the WebSocket events that a page requests and receives.
 window.asked = 0
 window.got = 0
 window.WebSocket = class extends WebSocket {

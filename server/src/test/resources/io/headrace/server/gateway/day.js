@@ -1,16 +1,16 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// Makes the days of a page short: its timers fire one after the other without a pause, and clocks show the time at which each would
-// have. After the first answer to a question, the page gives itself the same one again, with newer times.
+// Runs the page in virtual time: timers fire back to back and advance the clocks. The first response to each request is
+// cached and replayed with updated timestamps.
 {
   const realFetch = fetch.bind(window)
   const begin = Date.now()
   const timers = new Map()
-  const answers = new Map()
+  const responses = new Map()
   const channel = new MessageChannel()
   let passed = 0
   let lastId = 0
-  let asking = 0
+  let inFlight = 0
   let isRunning = false
 
   Date.now = () => begin + Math.floor(passed)
@@ -23,7 +23,7 @@
   window.requestAnimationFrame = task => setTimeout(() => task(passed), 16)
   window.cancelAnimationFrame = clearTimeout
 
-  /** The last point again, ten seconds later. */
+  /** Repeats the last data point ten seconds later. */
   const later = (json, since) => {
     const { times, series, groups } = json
     const last = values => values.slice(-1)
@@ -35,33 +35,33 @@
       groups: groups.map(group => ({ ...group, unreadBytes: next <= Date.now() ? last(group.unreadBytes) : [], behindSeconds: next <= Date.now() ? last(group.behindSeconds) : [] }))
     }
   }
-  const answered = async (path, options) => {
+  const cachedFetch = async (path, options) => {
     const url = new URL(path, location)
     const since = Number(url.searchParams.get('since') ?? 0)
     url.searchParams.delete('since')
     const key = `${url}`
     window.questions = (window.questions ?? 0) + 1
-    if (!answers.has(key)) {
-      const answer = await realFetch(path, options)
-      answers.set(key, { text: await answer.text(), status: answer.status })
-      return new Response(answers.get(key).text, { status: answer.status })
+    if (!responses.has(key)) {
+      const response = await realFetch(path, options)
+      responses.set(key, { text: await response.text(), status: response.status })
+      return new Response(responses.get(key).text, { status: response.status })
     }
-    const { text, status } = answers.get(key)
+    const { text, status } = responses.get(key)
     return new Response(url.pathname === '/metrics/history' ? JSON.stringify(later(JSON.parse(text), since)) : text, { status })
   }
   window.fetch = async (path, options) => {
-    asking++
+    inFlight++
     try {
-      return await answered(path, options)
+      return await cachedFetch(path, options)
     } finally {
-      asking--
+      inFlight--
     }
   }
 
   let until = 0
   let done
   channel.port1.onmessage = () => {
-    if (asking === 0) {
+    if (inFlight === 0) {
       const [id, next] = [...timers].reduce((first, one) => one[1].at < first[1].at ? one : first, [0, { at: Infinity }])
       if (next.at > until) {
         isRunning = false
@@ -74,7 +74,7 @@
     }
     channel.port2.postMessage(0)
   }
-  /** Lets hours pass. */
+  /** Advances virtual time by the given number of hours. */
   window.pass = hours => new Promise(resolve => {
     until = passed + hours * 3_600_000
     done = resolve

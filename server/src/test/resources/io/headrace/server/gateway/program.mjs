@@ -1,6 +1,6 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// The checks in Node, which need not have an EventSource: this one goes on behind the last event by itself, as a browser's does.
+// Runs the checks in Node, which may lack EventSource. The substitute resumes after the last event, as browsers do.
 
 import { run } from './checks.mjs'
 
@@ -19,15 +19,15 @@ function follow(url, take) {
   }
 
   const connect = async () => {
-    const answer = await fetch(url, {
+    const response = await fetch(url, {
       headers: { accept: 'text/event-stream', ...(lastId && { 'last-event-id': lastId }) }
     })
-    if (answer.status !== 200) {
-      throw new Error('status ' + answer.status)
+    if (response.status !== 200) {
+      throw new Error('status ' + response.status)
     }
     connections++
     let text = ''
-    for await (const part of answer.body.pipeThrough(new TextDecoderStream())) {
+    for await (const part of response.body.pipeThrough(new TextDecoderStream())) {
       const blocks = (text + part).split('\n\n')
       text = blocks.pop()
       blocks.forEach(event)

@@ -1,28 +1,28 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// Parts that all views are made of. What comes from the server becomes text, never markup.
+// Shared components. Server data is always rendered as text, never as markup.
 
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { address } from './address.js'
 
 export const Link = ({ to, query, children, ...others }) => <a href={address(to, query)} {...others}>{children}</a>
 
-/** The head of a view: what it is about, and how it is. */
+/** View heading with an optional status. */
 export function Title({ children, aside }) {
   return <div class="title"><h1>{children}</h1>{aside && <div class="aside">{aside}</div>}</div>
 }
 
 export const Problem = ({ error }) => error ? <p class="problem" role="alert">{error.message}</p> : null
 
-/** What stands there until a question is answered. Short waits are not worth a word. */
-export function Waiting({ asked, children }) {
-  return asked.value === undefined
-    ? asked.error ? <Problem error={asked.error} /> : <p class="waiting">Asking the server…</p>
-    : <>{asked.error && <Problem error={asked.error} />}{children(asked.value)}</>
+/** Shows a placeholder until a request completes. The placeholder stays hidden during short waits. */
+export function Loader({ result, children }) {
+  return result.value === undefined
+    ? result.error ? <Problem error={result.error} /> : <p class="waiting">Loading…</p>
+    : <>{result.error && <Problem error={result.error} />}{children(result.value)}</>
 }
 
-/** Numbers and words about something: pairs of a name and what is to be said. */
-export function Facts({ of }) {
+/** Renders a list of name-value pairs. */
+export function PropertyList({ of }) {
   return (
     <dl class="facts">
       {of.filter(fact => fact).map(([name, value, note]) =>
@@ -32,9 +32,9 @@ export function Facts({ of }) {
 }
 
 /**
- * A table. Headings that begin with # are of numbers.
+ * Renders a table. A heading that starts with # marks a numeric column.
  *
- * @param rows each with a key and cells
+ * @param rows rows, each with a key and cells
  */
 export function Table({ caption, headings, rows }) {
   const isNumber = headings.map(heading => heading.startsWith('#'))
@@ -59,7 +59,7 @@ async function copy(text) {
   try {
     await navigator.clipboard.writeText(text)
   } catch {
-    // Pages without encryption may not do that on some hosts.
+    // The Clipboard API is unavailable outside secure contexts.
     const field = document.body.appendChild(document.createElement('textarea'))
     field.value = text
     field.select()
@@ -83,13 +83,13 @@ export function Copy({ text, label = 'Copy', name }) {
   )
 }
 
-/** Lines that can be copied into a shell or a program. */
+/** Code block with a copy button. */
 export function Code({ children }) {
   const text = [].concat(children).join('')
-  return <div class="code"><pre tabIndex={0}>{text}</pre><Copy text={text} name="Copy these lines" /></div>
+  return <div class="code"><pre tabIndex={0}>{text}</pre><Copy text={text} name="Copy code" /></div>
 }
 
-/** What the view shows, or does, as a command line. */
+/** Shows the CLI equivalent of a view. */
 export function Commands({ of, children }) {
   return (
     <details class="commands">
@@ -100,7 +100,7 @@ export function Commands({ of, children }) {
   )
 }
 
-/** What stands in place of nothing: how to begin. */
+/** Empty state with getting-started instructions. */
 export function Empty({ title, children }) {
   return <section class="empty"><h2>{title}</h2>{children}</section>
 }
@@ -116,22 +116,21 @@ export function Field({ label, hint, children, ...properties }) {
 }
 
 /**
- * A form that hands the values of its fields, by their names, to an action. Beside its button stands what that returns, or
- * what went wrong.
+ * Passes the field values, keyed by name, to an action and shows the result or error next to the button.
  *
- * @param sure asks before it is done
+ * @param confirmation prompt to confirm before submitting
  */
-export function Form({ button, action, sure, children, isBad, onInput }) {
+export function Form({ button, action, confirmation, children, isCritical, onInput }) {
   const [state, set] = useState({})
   const submit = async event => {
     event.preventDefault()
     const form = event.currentTarget
-    if (sure && !confirm(sure)) {
+    if (confirmation && !confirm(confirmation)) {
       return
     }
     set({ isBusy: true })
     try {
-      set({ said: await action(Object.fromEntries(new FormData(form)), form) })
+      set({ statusText: await action(Object.fromEntries(new FormData(form)), form) })
     } catch (error) {
       set({ error })
     }
@@ -139,18 +138,18 @@ export function Form({ button, action, sure, children, isBad, onInput }) {
   return (
     <form onSubmit={submit} onInput={onInput}>
       {children}
-      <button disabled={state.isBusy} class={isBad ? 'bad' : ''}>{button}</button>
-      <output class={state.error ? 'problem' : ''}>{state.error?.message ?? state.said}</output>
+      <button disabled={state.isBusy} class={isCritical ? 'bad' : ''}>{button}</button>
+      <output class={state.error ? 'problem' : ''}>{state.error?.message ?? state.statusText}</output>
     </form>
   )
 }
 
-/** Something that is not seen before somebody asks for it. */
-export function More({ title, children, ...others }) {
+/** Collapsible section. */
+export function Collapsible({ title, children, ...others }) {
   return <details class="more" {...others}><summary>{title}</summary>{children}</details>
 }
 
-/** Choices of which one is in force. */
+/** Single-choice button group. */
 export function Choice({ label, options, value, onChoose }) {
   return (
     <div class="choice" role="group" aria-label={label}>
@@ -160,14 +159,14 @@ export function Choice({ label, options, value, onChoose }) {
   )
 }
 
-/** Whether an element can be seen, for rows that ask the server something. */
-export function useInSight() {
+/** Tracks whether an element is in the viewport, so that only visible rows poll the server. */
+export function useInViewport() {
   const element = useRef()
-  const [isInSight, set] = useState(false)
+  const [isInViewport, set] = useState(false)
   useEffect(() => {
     const observer = new IntersectionObserver(entries => set(entries[entries.length - 1].isIntersecting))
     observer.observe(element.current)
     return () => observer.disconnect()
   }, [])
-  return [element, isInSight]
+  return [element, isInViewport]
 }
