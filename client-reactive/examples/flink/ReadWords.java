@@ -6,13 +6,13 @@ import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.serialization.SimpleStringSchema;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
-/** Reads what is in a stream now. See docs/guides/flink.md. */
+/** Reads the current contents of a stream. See docs/guides/flink.md. */
 public class ReadWords {
     public static void main(String[] args) throws Exception {
         HeadraceSource<String> words = HeadraceSource.<String>builder()
                 .controller(args.length > 0 ? args[0] : "tcp://127.0.0.1:9090")
                 .streams("demo/words")
-                .boundedBy(StoppingPosition.latest()) // without this it goes on for ever
+                .boundedBy(StoppingPosition.latest()) // omit to read indefinitely
                 .deserializer(new SimpleStringSchema())
                 .build();
 

@@ -16,15 +16,15 @@ public class ReadTogether {
         try (HeadraceClient client = HeadraceClient.connect(controller)) {
             ReaderGroup group = client.readerGroups(words.scope()).group(words.name());
             client.administration().createScope(words.scope())
-                    .flatMap(made -> client.administration().createStream(words, StreamConfiguration.fixed(2)))
-                    .flatMap(made -> client.readerGroups(words.scope())
+                    .flatMap(created -> client.administration().createStream(words, StreamConfiguration.fixed(2)))
+                    .flatMap(created -> client.readerGroups(words.scope())
                             .create(group.name(), ReaderGroupConfiguration.of(words)))
                     .ignoreElement()
                     .andThen(client.writer(words, Serializers.utf8())
                             .writeAll(Flowable.fromArray("one leaves another goes on".split(" ")), word -> "my key"))
                     .blockingAwait();
             group.reader("first", Serializers.utf8()).events()
-                    .take(2) // leaves the group behind the second event
+                    .take(2) // leaves the group after the second event
                     .blockingForEach(event -> System.out.println("first: " + event.value()));
             group.reader("second", Serializers.utf8()).events()
                     .take(3)

@@ -13,7 +13,7 @@ public class WriteAndRead {
         StreamName words = StreamName.of("reactive/words-" + System.currentTimeMillis());
         try (HeadraceClient client = HeadraceClient.connect(controller)) {
             client.administration().createScope(words.scope())
-                    .flatMap(made -> client.administration().createStream(words, StreamConfiguration.fixed(2)))
+                    .flatMap(created -> client.administration().createStream(words, StreamConfiguration.fixed(2)))
                     .ignoreElement()
                     .blockingAwait();
             client.writer(words, Serializers.utf8())

@@ -3,7 +3,7 @@
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.Trigger;
 
-/** Copies large orders to a stream of their own, each once: docs/guides/spark.md. */
+/** Copies large orders to a separate stream, exactly once. See docs/guides/spark.md. */
 public class LargeOrders {
     public static void main(String[] args) throws Exception {
         String controller = args.length > 0 ? args[0] : "tcp://127.0.0.1:9090";
@@ -22,7 +22,7 @@ public class LargeOrders {
                 .option("controller", controller)
                 .option("stream", "shop/large-orders")
                 .option("checkpointLocation", "checkpoint")
-                .trigger(Trigger.AvailableNow()) // without this line it goes on until it is stopped
+                .trigger(Trigger.AvailableNow()) // omit to run until stopped
                 .start()
                 .awaitTermination();
     }

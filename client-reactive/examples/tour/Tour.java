@@ -29,25 +29,25 @@ public class Tour {
                 ReaderGroupManager groups = ReaderGroupManager.withScope("tour", config);
                 EventStreamClientFactory clients = EventStreamClientFactory.withScope("tour", config)) {
 
-            // Create: a stream of two segments.
+            // Create a stream with two segments.
             streams.createScope("tour");
             streams.createStream("tour", "words", StreamConfiguration.builder()
                     .scalingPolicy(ScalingPolicy.fixed(2))
                     .build());
 
-            // Write: events with one routing key keep their order.
+            // Write events. Order is preserved per routing key.
             try (EventStreamWriter<String> writer = clients.createEventWriter("words", utf8, writing)) {
                 for (String word : "a stream keeps what it has acknowledged".split(" ")) {
                     writer.writeEvent("my key", word).join(); // durable when this returns
                 }
             }
 
-            // Scale: four segments take the place of those that are there; nobody has to stop for it.
+            // Scale to four segments. Readers and writers can keep running.
             streams.updateStream("tour", "words", StreamConfiguration.builder()
                     .scalingPolicy(ScalingPolicy.fixed(4))
                     .build());
 
-            // A transaction: all of its events are seen, in one place, or none.
+            // Write a transaction. Its events appear atomically and contiguously.
             try (TransactionalEventStreamWriter<String> writer =
                     clients.createTransactionalEventWriter("words", utf8, writing)) {
                 Transaction<String> transaction = writer.beginTxn();
@@ -57,18 +57,18 @@ public class Tour {
                 transaction.commit();
             }
 
-            // Read, from the beginning. A group goes on behind a scaling when it has taken a checkpoint.
+            // Read from the start. After scaling, the group moves to the new segments at the next checkpoint.
             groups.createReaderGroup(group, ReaderGroupConfig.builder().stream("tour/words")
                     .automaticCheckpointIntervalMillis(1_000)
                     .build());
             try (EventStreamReader<String> reader =
                     clients.createReader("reader", group, utf8, ReaderConfig.builder().build())) {
-                for (int silent = 0; silent < 5; ) {
+                for (int emptyReads = 0; emptyReads < 5; ) {
                     EventRead<String> read = reader.readNextEvent(1_000);
                     if (read.getEvent() == null) {
-                        silent++;
+                        emptyReads++;
                     } else {
-                        silent = 0;
+                        emptyReads = 0;
                         System.out.println(read.getEvent());
                     }
                 }
