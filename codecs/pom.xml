@@ -9,7 +9,7 @@
   </parent>
   <artifactId>headrace-codecs</artifactId>
   <name>Headrace Codecs</name>
-  <description>What clients and servers of Headrace have in common: names, hashes and messages.</description>
+  <description>Names, hashes and messages shared by Headrace clients and servers.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>

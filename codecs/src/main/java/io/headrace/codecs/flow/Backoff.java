@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The pause before something that has failed is tried again. It doubles with each failure in a row, so that what is away is
- * rarely called. Times are in milliseconds, from whatever clock the caller uses.
+ * Exponential backoff for retries. The delay doubles with each consecutive failure, to limit calls to an unavailable
+ * service. Times are in milliseconds and come from the caller's clock.
  */
 public final class Backoff {
     private final long firstMillis;
@@ -16,27 +16,27 @@ public final class Backoff {
     private long until;
 
     /**
-     * A pause that begins short and is bounded.
+     * Creates a backoff with an initial and a maximum delay.
      *
-     * @param firstMillis after the first failure, at least 1
-     * @param longestMillis at least {@code firstMillis}; the same for a pause that does not grow
+     * @param firstMillis the delay after the first failure, at least 1
+     * @param longestMillis the maximum delay, at least {@code firstMillis}; use the same value for a fixed delay
      */
     public Backoff(long firstMillis, long longestMillis) {
         this.firstMillis = firstMillis;
         this.longestMillis = longestMillis;
     }
 
-    /** Whether it is too early for the next attempt. A clock that has been set back does not make the pause longer. */
+    /** Returns whether it is too early to retry. Setting the clock back does not extend the delay. */
     public boolean isResting(long now) {
         return now < until && now >= failedAt;
     }
 
-    /** Whether the last attempt has failed. */
+    /** Returns whether the last attempt failed. */
     public boolean isFailing() {
         return failures > 0;
     }
 
-    /** Whether it was tried more than once, and failed each time. */
+    /** Returns whether at least the last two attempts failed. */
     public boolean hasFailedAgain() {
         return failures > 1;
     }
@@ -48,10 +48,10 @@ public final class Backoff {
     }
 
     /**
-     * Counts a failure for a caller that sets a timer. The second half of the pause is random, so that those who have failed together do
-     * not come back together. Not for state machines, which have to be deterministic.
+     * Records a failure and returns a randomized delay, so that callers that fail together do not retry together. State
+     * machines must not use this method, because it is not deterministic.
      *
-     * @return more than half of the pause, and at most all of it
+     * @return more than half of the full delay, and at most the full delay
      */
     public Duration nextWithJitter() {
         long whole = millisAfter(failures++, firstMillis, longestMillis);
@@ -64,9 +64,9 @@ public final class Backoff {
     }
 
     /**
-     * The pause as a number, for callers that keep the time of the next attempt themselves.
+     * Computes the delay, for callers that track the retry time themselves.
      *
-     * @param failures in a row before this one
+     * @param failures the number of consecutive failures before this one
      */
     public static long millisAfter(int failures, long firstMillis, long longestMillis) {
         int doublings = Math.min(failures, Long.numberOfLeadingZeros(firstMillis) - 1);

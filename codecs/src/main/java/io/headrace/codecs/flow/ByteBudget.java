@@ -8,27 +8,29 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A limit on what peers can make this process hold. Everything that grows with what they send or do not take is counted
- * in a budget, in bytes. The package {@code io.headrace.verticles.net} lists all budgets of a server.
+ * Limits the memory that this process holds on behalf of peers. All memory that grows with received or unsent data is
+ * charged to a budget, in bytes. The package {@code io.headrace.verticles.net} lists the server's budgets.
  *
- * <p>Bytes are <i>in flight</i> from the time when they are reserved until they are released. Whoever reserves bytes
- * releases as many, once, on every path. There are three ways to reserve:
+ * <p>Bytes are <i>in flight</i> from reservation until release. Callers must release each reservation exactly once, on
+ * every code path. There are three ways to reserve:
  *
  * <ul>
- *   <li>{@link #reserve(long)}, for what is here already. It always succeeds, beyond the limit, too. <i>Back-pressure</i>
- *       makes the limit hold: whoever reads from a peer stops while the budget {@link #isFull}, and goes on at the
- *       low-water mark. So the limit is exceeded by no more than each of them reads at a time.
- *   <li>{@link #reserve(long, Runnable)}, for what can wait where it is. It is granted in the order of requests, so that
- *       large ones are not starved.
- *   <li>{@link #tryReserve}, for what can be refused.
+ *   <li>{@link #reserve(long)}, for data that is already in memory. It always succeeds, even above the limit.
+ *       <i>Backpressure</i> enforces the limit: callers stop reading from their peers while the budget {@link #isFull},
+ *       and resume at the low-water mark. The limit is therefore exceeded by at most one read per caller.
+ *   <li>{@link #reserve(long, Runnable)}, for work that can be delayed. Requests are granted in FIFO order, so large
+ *       ones are not starved.
+ *   <li>{@link #tryReserve}, for work that can be rejected.
  * </ul>
  *
- * <p>Budgets form a tree: what is in flight in a child is also in flight in its parent. A budget of a node or of a
- * port has those of its connections as children.
+ * <p>Budgets form a tree: bytes in flight in a child also count against its parent. Connection budgets are children of
+ * a node or listener budget.
  *
- * <p>Budgets know nothing of connections. In a server, {@code UnsentBytes} closes those of peers that hold what others wait for.
+ * <p>Budgets do not manage connections. In a server, {@code UnsentBytes} disconnects peers that hold capacity for which
+ * other peers are waiting.
  *
- * <p>Thread-safe, except for a {@linkplain #confinedChild confined} child. Nothing blocks.
+ * <p>Non-blocking and thread-safe, except that a {@linkplain #confinedChild confined} child is restricted to one
+ * thread.
  */
 public final class ByteBudget {
     private record Waiter(long bytes, Runnable granted) {}
@@ -40,19 +42,19 @@ public final class ByteBudget {
     private final AtomicLong inFlight = new AtomicLong();
     private final Queue<Waiter> waiters = new ConcurrentLinkedQueue<>();
 
-    /** Whether some thread is granting requests: the others leave it to that one. */
+    /** Ensures that only one thread grants requests at a time. */
     private final AtomicBoolean isGranting = new AtomicBoolean();
 
-    /** Creates a budget whose low-water mark is the limit: who waits is served as soon as there is room. */
+    /** Creates a budget whose low-water mark equals the limit, so waiting requests are granted as soon as they fit. */
     public ByteBudget(long limit) {
         this(limit, limit);
     }
 
     /**
-     * Creates a budget that is part of no other.
+     * Creates a root budget.
      *
-     * @param limit in bytes, at least 1; the high-water mark
-     * @param lowWaterMark in bytes, 0 to {@code limit}; requests that wait are granted up to here
+     * @param limit the high-water mark in bytes, at least 1
+     * @param lowWaterMark the usage in bytes up to which waiting requests are granted, from 0 to {@code limit}
      */
     public ByteBudget(long limit, long lowWaterMark) {
         this(limit, lowWaterMark, null, false);
@@ -60,7 +62,8 @@ public final class ByteBudget {
 
     private ByteBudget(long limit, long lowWaterMark, @Nullable ByteBudget parent, boolean isConfined) {
         if (limit < 1 || lowWaterMark < 0 || lowWaterMark > limit) {
-            throw new IllegalArgumentException("no budget has the marks " + lowWaterMark + " and " + limit);
+            throw new IllegalArgumentException("limit must be positive and lowWaterMark between 0 and limit, got limit "
+                    + limit + " and lowWaterMark " + lowWaterMark);
         }
         this.limit = limit;
         this.lowWaterMark = lowWaterMark;
@@ -68,14 +71,14 @@ public final class ByteBudget {
         this.isConfined = isConfined;
     }
 
-    /** Creates a part of this budget, with a limit of its own and half of that as its low-water mark. */
+    /** Creates a child budget whose low-water mark is half of its limit. */
     public ByteBudget child(long childLimit) {
         return new ByteBudget(childLimit, childLimit / 2, this, false);
     }
 
     /**
-     * As {@link #child}, but only one thread reserves and releases; others may look. Counting in the child then costs no
-     * atomic operation.
+     * Creates a {@link #child} that avoids atomic updates of its own counter. Only one thread may reserve and release;
+     * any thread may read the usage.
      */
     public ByteBudget confinedChild(long childLimit) {
         return new ByteBudget(childLimit, childLimit / 2, this, true);
@@ -85,28 +88,31 @@ public final class ByteBudget {
         return limit;
     }
 
-    /** Bytes reserved and not released. */
+    /** Returns the number of bytes currently reserved. */
     public long inFlight() {
         return inFlight.get();
     }
 
-    /** Whether the limit is reached here; a parent may be full all the same. */
+    /** Returns whether this budget has reached its limit. Ancestors are not checked. */
     public boolean isFull() {
         return inFlight.get() >= limit;
     }
 
-    /** Whether no more is in flight here than the low-water mark, so that whoever has stopped at the limit may go on. */
+    /** Returns whether usage is at or below the low-water mark, so that paused callers may resume. */
     public boolean isBelowLowWaterMark() {
         return inFlight.get() <= lowWaterMark;
     }
 
-    /** Bytes left here and in all parents; negative if a limit is exceeded. */
+    /**
+     * Returns the smallest remaining capacity of this budget and its ancestors, in bytes; negative if a limit is
+     * exceeded.
+     */
     public long available() {
         long here = limit - inFlight.get();
         return parent == null ? here : Math.min(here, parent.available());
     }
 
-    /** Reserves bytes that are here already, even beyond the limit. */
+    /** Reserves bytes that are already in memory, even if this exceeds the limit. */
     public void reserve(long bytes) {
         add(bytes);
         if (parent != null) {
@@ -114,7 +120,7 @@ public final class ByteBudget {
         }
     }
 
-    /** Reserves bytes if they fit within the limits here and in all parents, and returns whether they did. */
+    /** Reserves bytes if they fit within this budget and all its ancestors. Returns true on success. */
     public boolean tryReserve(long bytes) {
         if (add(bytes) <= limit && (parent == null || parent.tryReserve(bytes))) {
             return true;
@@ -124,20 +130,20 @@ public final class ByteBudget {
     }
 
     /**
-     * Reserves bytes as soon as they fit below the low-water mark, after all who have asked before. A request for more than
-     * that is granted when nothing else is in flight, or it would wait for ever. With a parent, a request that has been
-     * granted here goes on to wait there.
+     * Reserves bytes in FIFO order, as soon as they fit below the low-water mark. A larger request is granted when
+     * nothing else is in flight, since it would otherwise wait indefinitely. A request granted by a child then queues
+     * in the parent.
      *
-     * @param bytes may be 0, just to wait for the low-water mark
-     * @param granted called once, when the bytes are reserved: in this call, or in that of whoever makes room, on any
-     *     thread; must not throw
+     * @param bytes the amount to reserve, or 0 to only wait for the low-water mark
+     * @param granted called once when the bytes are reserved, either during this call or on any thread that frees
+     *     capacity; must not throw
      */
     public void reserve(long bytes, Runnable granted) {
         waiters.add(new Waiter(bytes, granted));
         grant();
     }
 
-    /** Withdraws a request that was made with equal arguments. Returns false if none is waiting. */
+    /** Cancels the waiting request with equal arguments. Returns false if there is no such request. */
     public boolean cancel(long bytes, Runnable granted) {
         if (waiters.remove(new Waiter(bytes, granted))) {
             grant();
@@ -157,7 +163,7 @@ public final class ByteBudget {
         }
     }
 
-    /** Reserves or releases the difference when something that is in flight has changed its size. */
+    /** Changes the size of a reservation by reserving or releasing the difference. */
     public void resize(long from, long to) {
         if (to > from) {
             reserve(to - from);
@@ -182,9 +188,9 @@ public final class ByteBudget {
     }
 
     /**
-     * Grants what fits, one request after the other. One that releases its bytes at once ends up here again, and leaves
-     * what follows to the loop: recursion could overflow the stack. The outer loop looks again for room that was made
-     * when the inner one had just ended.
+     * Grants waiting requests in order while they fit. A callback that releases its bytes immediately re-enters this
+     * method; the nested call does nothing, because recursion could overflow the stack. The outer loop rechecks for
+     * capacity freed just after the inner loop exited.
      */
     private void grant() {
         while (fits(waiters.peek()) && isGranting.compareAndSet(false, true)) {

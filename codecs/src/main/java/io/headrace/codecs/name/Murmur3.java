@@ -1,7 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.codecs.name;
 
-/** MurmurHash3, the x64 variant with 128 bits. Both halves of the state start with the seed, sign-extended to 64 bits. */
+/**
+ * The 128-bit x64 variant of MurmurHash3. Both halves of the state are initialized with the seed, sign-extended to 64
+ * bits.
+ */
 final class Murmur3 {
     private static final long C1 = 0x87c37b91114253d5L;
     private static final long C2 = 0x4cf5ad432745937fL;
@@ -9,10 +12,10 @@ final class Murmur3 {
 
     private Murmur3() {}
 
-    /** The two halves of a digest; as bytes, each is little-endian. */
+    /** The two halves of a digest. In byte form, each half is little-endian. */
     record Digest(long first, long second) {}
 
-    /** Hashes the UTF-16 code units of {@code text}, each as two bytes with the low byte first. */
+    /** Hashes the UTF-16 code units of {@code text} in little-endian byte order. */
     static Digest hash(String text, long seed) {
         byte[] units = new byte[text.length() * 2];
         for (int i = 0; i < text.length(); i++) {

@@ -4,8 +4,8 @@ package io.headrace.codecs.name;
 import java.util.UUID;
 
 /**
- * The hashes that clients compute: where a key lies in the key space [0, 1), and the attribute id of a name. They are
- * part of the protocol: two clients that disagree would break the order of a routing key.
+ * Client-side hash functions that map keys to the key space [0, 1) and attribute names to IDs. They are part of the
+ * protocol: clients that hashed differently would break per-key ordering.
  */
 public final class RoutingKeyHash {
     private static final long ROUTING_KEY_SEED = "EventRouter".hashCode();
@@ -16,23 +16,26 @@ public final class RoutingKeyHash {
 
     private RoutingKeyHash() {}
 
-    /** Position of an event's routing key, in [0, 1). */
+    /** Returns the position of a routing key in [0, 1). */
     public static double position(String routingKey) {
         return toPosition(Murmur3.hash(routingKey, ROUTING_KEY_SEED).first());
     }
 
-    /** Position of a table key, in [0, 1); {@code key} is the primary key only, so that its secondaries stay together. */
+    /**
+     * Returns the position of a table key in [0, 1). Pass only the primary key, so that all its secondary keys map to
+     * the same position.
+     */
     public static double tableKeyPosition(byte[] key) {
         return toPosition(Murmur3.hash(key, TABLE_KEY_SEED).first());
     }
 
-    /** Id of the segment attribute that is called {@code name}. */
+    /** Returns the ID of the segment attribute with the given name. */
     public static UUID attributeId(String name) {
         Murmur3.Digest digest = Murmur3.hash(name, ATTRIBUTE_SEED);
         return new UUID(Long.reverseBytes(digest.first()), Long.reverseBytes(digest.second()));
     }
 
-    /** The upper 52 bits become the fraction of a double in [1, 2). */
+    /** Uses the upper 52 bits as the mantissa of a double in [1, 2), then subtracts 1. */
     private static double toPosition(long hash) {
         return Double.longBitsToDouble(ONE_AS_BITS | (hash >>> 12)) - 1.0;
     }

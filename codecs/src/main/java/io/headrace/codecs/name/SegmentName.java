@@ -6,18 +6,18 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The name of a stream segment, and functions that take apart the qualified name of any segment.
+ * A stream segment name, with utilities for parsing qualified names of all segment types.
  *
  * <pre>
  * stream segment       scope/stream/number.#epoch.epoch       (older form, epoch 0: scope/stream/number)
  * transaction segment  parent#transaction.32 hex digits       (the transaction's UUID)
- * transient segment    parent#transient.32 hex digits.32 hex digits    (the writer's id and a random UUID)
+ * transient segment    parent#transient.32 hex digits.32 hex digits    (the writer ID and a random UUID)
  * table segment        scope/table_kvtable/number.#epoch.epoch
  * </pre>
  *
- * @param scope may be empty: then the qualified name starts with the stream
- * @param number 0 or more; unique in the stream together with the epoch
- * @param epoch the stream's epoch in which the segment was created, 0 or more
+ * @param scope the scope name; if empty, the qualified name starts with the stream name
+ * @param number the non-negative segment number; number and epoch together are unique within the stream
+ * @param epoch the non-negative stream epoch in which the segment was created
  */
 public record SegmentName(String scope, String stream, int number, int epoch) {
     private static final String EPOCH = ".#epoch.";
@@ -28,18 +28,18 @@ public record SegmentName(String scope, String stream, int number, int epoch) {
     public SegmentName {
         if (number < 0 || epoch < 0) {
             throw new IllegalArgumentException(
-                    "segment number " + number + " and epoch " + epoch + " must not be negative");
+                    "segment number and epoch must not be negative, got " + number + " and " + epoch);
         }
     }
 
-    /** A segment named by its id, as in the controller's answers. */
+    /** Creates a name from a segment ID, as found in controller responses. */
     public static SegmentName of(String scope, String stream, long segmentId) {
         return new SegmentName(scope, stream, numberOf(segmentId), epochOf(segmentId));
     }
 
     /**
-     * Reads a qualified name; that of a transaction or transient segment gives the stream segment that it belongs to. Empty
-     * if it is not the name of a stream segment, but for example that of a table of the controller.
+     * Parses a qualified name. A transaction or transient segment resolves to its parent stream segment. Returns empty
+     * for any other kind of name, such as a controller table.
      */
     public static Optional<SegmentName> parse(String qualified) {
         String name = primary(qualified);
@@ -63,14 +63,14 @@ public record SegmentName(String scope, String stream, int number, int epoch) {
         return Optional.of(new SegmentName(scope, stream, number, epoch));
     }
 
-    /** Whether a qualified name is that of a segment with the state of a reader group. */
+    /** Returns whether the qualified name refers to a segment of a reader group stream. */
     public static boolean isOfReaderGroup(String qualified) {
         return parse(qualified)
                 .filter(name -> Names.isReaderGroupStream(name.stream))
                 .isPresent();
     }
 
-    /** The epoch in the upper 32 bits, the number in the lower 32. */
+    /** Returns the segment ID: the epoch in the upper 32 bits and the number in the lower 32 bits. */
     public long id() {
         return id(epoch, number);
     }
@@ -87,12 +87,12 @@ public record SegmentName(String scope, String stream, int number, int epoch) {
         return (int) segmentId;
     }
 
-    /** {@code number.#epoch.epoch}, by which the segments of one stream are told apart. */
+    /** Returns {@code number.#epoch.epoch}, which identifies a segment within its stream. */
     public static String shortName(long segmentId) {
         return numberOf(segmentId) + EPOCH + epochOf(segmentId);
     }
 
-    /** {@code scope/stream}, or the stream alone if there is no scope. */
+    /** Returns {@code scope/stream}, or only the stream name if the scope is empty. */
     public String scopedStream() {
         return scope.isEmpty() ? stream : scope + '/' + stream;
     }
@@ -106,12 +106,15 @@ public record SegmentName(String scope, String stream, int number, int epoch) {
         return qualified();
     }
 
-    /** Name of the segment that holds what {@code transaction} writes to {@code parent}. */
+    /** Returns the name of the segment that stages the writes of {@code transaction} to {@code parent}. */
     public static String transactionSegment(String parent, UUID transaction) {
         return parent + TRANSACTION + digits(transaction);
     }
 
-    /** Name of a segment in which {@code writer} collects one large event; {@code random} makes it unique. */
+    /**
+     * Returns the name of a segment in which {@code writer} stages one large event; {@code random} makes the name
+     * unique.
+     */
     public static String transientSegment(String parent, UUID writer, UUID random) {
         return parent + TRANSIENT + digits(writer) + '.' + digits(random);
     }
@@ -120,18 +123,18 @@ public record SegmentName(String scope, String stream, int number, int epoch) {
         return delimiter(name, TRANSACTION) >= 0;
     }
 
-    /** Whether a writer collects a large event in it. */
+    /** Returns whether the name refers to a transient segment, in which a writer stages a large event. */
     public static boolean isTransientSegment(String name) {
         return delimiter(name, TRANSIENT) >= 0;
     }
 
-    /** The segment that a transaction or transient segment will be merged into; empty for all others. */
+    /** Returns the merge target of a transaction or transient segment, or empty for any other segment. */
     public static Optional<String> parent(String name) {
         int at = suffixStart(name);
         return at < 0 ? Optional.empty() : Optional.of(name.substring(0, at));
     }
 
-    /** The name without transaction and transient suffixes. */
+    /** Returns the name without transaction and transient suffixes. */
     public static String primary(String name) {
         String rest = name;
         for (int at = suffixStart(rest); at >= 0; at = suffixStart(rest)) {
@@ -141,7 +144,8 @@ public record SegmentName(String scope, String stream, int number, int epoch) {
     }
 
     /**
-     * The part of a name that decides its slot: the primary name without the epoch. Segments that can be merged share it.
+     * Returns the part of a name that determines its slot: the primary name without the epoch. Segments that can be
+     * merged have the same slot name.
      */
     public static String slotName(String name) {
         String primary = primary(name);
@@ -153,7 +157,9 @@ public record SegmentName(String scope, String stream, int number, int epoch) {
         return Math.max(delimiter(name, TRANSACTION), delimiter(name, TRANSIENT));
     }
 
-    /** Where the last {@code delimiter} starts, if enough follows for a UUID; else -1. */
+    /**
+     * Returns the index of the last {@code delimiter} if it is followed by enough characters for a UUID, otherwise -1.
+     */
     private static int delimiter(String name, String delimiter) {
         int at = name.lastIndexOf(delimiter);
         return at >= 0 && name.length() - at - delimiter.length() >= UUID_DIGITS ? at : -1;
@@ -164,7 +170,7 @@ public record SegmentName(String scope, String stream, int number, int epoch) {
         return hex.toHexDigits(id.getMostSignificantBits()) + hex.toHexDigits(id.getLeastSignificantBits());
     }
 
-    /** The plain decimal number in a part of {@code text}, or -1. */
+    /** Parses a range of {@code text} as a non-negative decimal integer. Returns -1 if it is invalid. */
     private static int parseCount(String text, int from, int to) {
         if (from >= to || to - from > 10) {
             return -1;

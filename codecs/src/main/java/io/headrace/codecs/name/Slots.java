@@ -2,24 +2,24 @@
 package io.headrace.codecs.name;
 
 /**
- * The hash slots that segments are placed by. All epochs of a segment number, and the transaction and transient segments
- * that merge into it, share one slot, so that a merge never leaves a partition. The function is fixed for ever: stored
- * data lies where it says.
+ * Maps segments to hash slots. All epochs of a segment number, and the transaction and transient segments that merge
+ * into it, share one slot, so a merge never crosses partitions. The hash function must never change, because it
+ * determines where data is stored.
  */
 public final class Slots {
-    /** Number of slots; a slot is 0 to {@code COUNT - 1}. */
+    /** Number of slots. Slots are numbered from 0 to {@code COUNT - 1}. */
     public static final int COUNT = 1024;
 
     private static final long SEED = 0x48656164L;
 
     private Slots() {}
 
-    /** Slot of a segment of any kind, given its qualified name. */
+    /** Returns the slot for a qualified segment name of any type. */
     public static int of(String segment) {
         return (int) (Murmur3.hash(SegmentName.slotName(segment), SEED).first() & (COUNT - 1));
     }
 
-    /** Slot of everything that lives in a scope. */
+    /** Returns the slot for a scope and its contents. */
     public static int ofScope(String scope) {
         return (int) (Murmur3.hash(scope, SEED).first() & (COUNT - 1));
     }

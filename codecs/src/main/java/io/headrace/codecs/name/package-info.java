@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Names of segments and streams, and the hashes that place routing keys, table keys and segments. Pure functions: any
- * thread may call them, nothing here keeps state or does I/O.
+ * Segment and stream names, and the hash functions for routing keys, table keys and segment placement. All functions
+ * are pure and may be called from any thread.
  */
 @NullMarked
 package io.headrace.codecs.name;

@@ -9,30 +9,34 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Reads the fields of one revision. Malformed bytes cause a {@link WireFormatException}. */
+/** Reads the fields of one revision. Throws {@link WireFormatException} on malformed input. */
 public final class VersionedReader {
 
     /**
-     * A versioned object, split into revisions that have yet to be read.
+     * A versioned object, split into undecoded revisions.
      *
-     * @param revisions the bytes of each, from number 0 on
+     * @param revisions the bytes of each revision, starting with revision 0
      */
     public record Found(int version, List<ByteBuf> revisions) {
         public Found {
             revisions = List.copyOf(revisions);
         }
 
-        /** The fields of a revision; empty if the writer did not know it. */
+        /** Returns a reader for a revision, or empty if the object does not contain it. */
         public Optional<VersionedReader> revision(int number) {
             return number < revisions.size()
                     ? Optional.of(new VersionedReader(revisions.get(number).duplicate()))
                     : Optional.empty();
         }
 
-        /** The fields of a revision that must be there. */
+        /**
+         * Returns a reader for a mandatory revision.
+         *
+         * @throws WireFormatException if the revision is missing
+         */
         public VersionedReader required(int number) {
             return revision(number)
-                    .orElseThrow(() -> new WireFormatException("a versioned object without revision " + number));
+                    .orElseThrow(() -> new WireFormatException("versioned object is missing revision " + number));
         }
     }
 
@@ -43,31 +47,31 @@ public final class VersionedReader {
     }
 
     /**
-     * Reads an object; what comes behind it stays in the buffer.
+     * Reads one object and leaves any following bytes in the buffer.
      *
-     * @param maxVersion the newest that the caller knows; the oldest is 0
+     * @param maxVersion the highest version that the caller supports; the lowest is 0
      */
     public static Found read(ByteBuf in, int maxVersion) {
         VersionedReader header = new VersionedReader(in);
         int format = header.u8();
         int version = header.u8();
         if (format != VersionedWriter.FORMAT || version > maxVersion) {
-            throw new WireFormatException("no versioned object that is known: format " + format + ", version " + version
-                    + " (at most " + maxVersion + ")");
+            throw new WireFormatException("unsupported versioned object: format " + format + ", version " + version
+                    + " (maximum version " + maxVersion + ")");
         }
         int count = header.u8();
         List<ByteBuf> revisions = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             int id = header.u8();
             if (id != i) {
-                throw new WireFormatException("revision " + id + " in the place of revision " + i);
+                throw new WireFormatException("expected revision " + i + ", got " + id);
             }
             revisions.add(header.bytes(header.i32()));
         }
         return new Found(version, revisions);
     }
 
-    /** The buffer itself, for reading a nested object. */
+    /** Returns the underlying buffer, for reading a nested object. */
     public ByteBuf buffer() {
         return in;
     }
@@ -132,16 +136,21 @@ public final class VersionedReader {
         return first >> 7 == 0 ? amount : -amount - 1;
     }
 
-    /** The number of entries of a map or collection, each of which takes at least {@code minBytes}, above 0. */
+    /**
+     * Reads the size of a map or collection.
+     *
+     * @param minBytes the minimum encoded size of an entry; must be positive
+     */
     public int count(int minBytes) {
         int count = compactInt();
         if (count > in.readableBytes() / minBytes) {
-            throw new WireFormatException(count + " entries in " + in.readableBytes() + " bytes");
+            throw new WireFormatException(
+                    "entry count " + count + " is too large for the remaining " + in.readableBytes() + " bytes");
         }
         return count;
     }
 
-    /** A slice of the next bytes. */
+    /** Reads the next {@code length} bytes as a slice. */
     public ByteBuf bytes(int length) {
         return need(length).readSlice(length);
     }
@@ -152,7 +161,7 @@ public final class VersionedReader {
 
     private ByteBuf need(int bytes) {
         if (bytes < 0 || in.readableBytes() < bytes) {
-            throw new WireFormatException(bytes + " bytes are needed, " + in.readableBytes() + " are there");
+            throw new WireFormatException("cannot read " + bytes + " bytes, " + in.readableBytes() + " remaining");
         }
         return in;
     }

@@ -8,17 +8,17 @@ import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** Writes the fields of a versioned object. Compact numbers take as few bytes as they can. */
+/** Writes the fields of a versioned object. Compact numbers use the shortest possible encoding. */
 public final class VersionedWriter {
     static final int FORMAT = 0;
 
-    /** Largest value of {@link #compactInt}. */
+    /** Maximum value for {@link #compactInt}. */
     public static final int MAX_COMPACT_INT = (1 << 30) - 2;
 
-    /** Largest value of {@link #compactLong}. */
+    /** Maximum value for {@link #compactLong}. */
     public static final long MAX_COMPACT_LONG = (1L << 62) - 2;
 
-    /** Largest value of {@link #compactSignedLong}; its negative is the smallest. */
+    /** Maximum absolute value for {@link #compactSignedLong}. */
     public static final long MAX_COMPACT_SIGNED_LONG = (1L << 61) - 2;
 
     private static final int MAX_UTF = 0xFFFF;
@@ -29,7 +29,9 @@ public final class VersionedWriter {
         this.out = out;
     }
 
-    /** Writes an object; each of {@code revisions} writes the fields of one, the first of number 0. */
+    /**
+     * Writes an object. Each element of {@code revisions} writes the fields of one revision, starting with revision 0.
+     */
     @SafeVarargs
     public static void write(ByteBuf out, int version, Consumer<VersionedWriter>... revisions) {
         out.writeByte(FORMAT).writeByte(version).writeByte(revisions.length);
@@ -43,7 +45,7 @@ public final class VersionedWriter {
         }
     }
 
-    /** The buffer itself, for writing a nested object. */
+    /** Returns the underlying buffer, for writing a nested object. */
     public ByteBuf buffer() {
         return out;
     }
@@ -77,18 +79,18 @@ public final class VersionedWriter {
         return i64(value.getMostSignificantBits()).i64(value.getLeastSignificantBits());
     }
 
-    /** A text of at most 65,535 encoded bytes. */
+    /** Writes a string of at most 65,535 encoded bytes. */
     public VersionedWriter utf(String value) {
         long size = ModifiedUtf8.sizeOf(value);
         if (size > MAX_UTF) {
-            throw new IllegalArgumentException("a text of " + size + " bytes is too long");
+            throw new IllegalArgumentException("string must be at most " + MAX_UTF + " encoded bytes, got " + size);
         }
         out.writeShort((int) size);
         ModifiedUtf8.write(out, value, (int) size);
         return this;
     }
 
-    /** A number from 0 to {@link #MAX_COMPACT_INT}. */
+    /** Writes a value between 0 and {@link #MAX_COMPACT_INT}. */
     public VersionedWriter compactInt(int value) {
         check(value, 0, MAX_COMPACT_INT);
         if (value < 1 << 7) {
@@ -101,7 +103,7 @@ public final class VersionedWriter {
         return i32(0xC000_0000 | value);
     }
 
-    /** A number from 0 to {@link #MAX_COMPACT_LONG}. */
+    /** Writes a value between 0 and {@link #MAX_COMPACT_LONG}. */
     public VersionedWriter compactLong(long value) {
         check(value, 0, MAX_COMPACT_LONG);
         if (value < 1 << 6) {
@@ -117,7 +119,7 @@ public final class VersionedWriter {
         return i64(0xC000_0000_0000_0000L | value);
     }
 
-    /** A number whose amount is at most {@link #MAX_COMPACT_SIGNED_LONG}. */
+    /** Writes a number whose absolute value is at most {@link #MAX_COMPACT_SIGNED_LONG}. */
     public VersionedWriter compactSignedLong(long value) {
         check(value, -MAX_COMPACT_SIGNED_LONG, MAX_COMPACT_SIGNED_LONG);
         int sign = value < 0 ? 1 : 0;
@@ -135,7 +137,7 @@ public final class VersionedWriter {
         return i64((long) sign << 63 | 0x6000_0000_0000_0000L | amount);
     }
 
-    /** The number of entries, then each entry. */
+    /** Writes the entry count, followed by the entries. */
     public <K, V> VersionedWriter map(Map<K, V> map, BiConsumer<K, V> entry) {
         compactInt(map.size());
         map.forEach(entry);
@@ -144,7 +146,7 @@ public final class VersionedWriter {
 
     private static void check(long value, long min, long max) {
         if (value < min || value > max) {
-            throw new IllegalArgumentException(value + " is not within " + min + " and " + max);
+            throw new IllegalArgumentException("value must be between " + min + " and " + max + ", got " + value);
         }
     }
 }

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The container format in which clients keep structured data: positions, cuts, the state of reader groups. An object has a
- * version and revisions; a reader skips revisions that it does not know. Pure functions over buffers, on the caller's
+ * The container format for structured client data: positions, stream cuts and reader group state. An object has a
+ * version and revisions; readers skip unknown revisions. All code operates on buffers only and runs on the caller's
  * thread.
  *
  * <pre>

@@ -3,7 +3,7 @@ package io.headrace.codecs.wire;
 
 import java.util.List;
 
-/** Answers to {@link AdminRequest}s. */
+/** A reply to an {@link AdminRequest}. */
 public sealed interface AdminReply extends Reply {
 
     record StorageFlushed(long requestId) implements AdminReply {}
@@ -14,7 +14,7 @@ public sealed interface AdminReply extends Reply {
         }
     }
 
-    /** A chunk of a segment in long-term storage; lengths and offset in bytes. */
+    /** Describes a segment chunk in long-term storage. Lengths and the offset are in bytes. */
     record ChunkInfo(
             long lengthInMetadata, long lengthInStorage, long startOffset, String chunkName, boolean existsInStorage) {}
 }

@@ -10,38 +10,39 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/** Encodes appends for sending, each as one {@link AppendBlock} and its {@link AppendBlockEnd}. */
+/** Encodes each outgoing append as an {@link AppendBlock} followed by an {@link AppendBlockEnd}. */
 public final class AppendBlocks {
-    /** Bytes of a block before its data: the frame's header and the writer's id. */
+    /** Size of the frame header and writer ID that precede the block data. */
     private static final int BLOCK_HEADER_BYTES = FrameHeader.BYTES + 16;
 
-    /** Most bytes of data in one append, event headers included. */
+    /** Maximum data size of an append in bytes, including event headers. */
     public static final int MAX_DATA = FrameHeader.MAX_FRAME - BLOCK_HEADER_BYTES;
 
     private AppendBlocks() {}
 
     /**
-     * One append of whole events, which the server stores atomically and acknowledges as one.
+     * Encodes complete events as one append, which the server stores and acknowledges atomically.
      *
-     * @param events at least one, without headers, each at most {@link EventFrames#MAX_EVENT} bytes and all together at
-     *     most {@link #MAX_DATA} with their headers; they are copied and their indexes do not move
-     * @param lastEventNumber number of the last of them; numbers of a writer must grow
-     * @param requestId that of the writer's {@link AppendCommand.SetupAppend}
+     * @param events one or more events without headers, each at most {@link EventFrames#MAX_EVENT} bytes, and at most
+     *     {@link #MAX_DATA} bytes in total with headers; the buffers are copied and their indexes are not modified
+     * @param lastEventNumber the number of the last event; must increase for each writer
+     * @param requestId the request ID of the writer's {@link AppendCommand.SetupAppend}
      */
     public static ByteBuf encode(
             ByteBufAllocator allocator, UUID writerId, List<ByteBuf> events, long lastEventNumber, long requestId) {
         if (events.isEmpty()) {
-            throw new IllegalArgumentException("an append needs at least one event");
+            throw new IllegalArgumentException("append must contain at least one event");
         }
         long size = 0;
         for (ByteBuf event : events) {
             if (event.readableBytes() > EventFrames.MAX_EVENT) {
-                throw new IllegalArgumentException("an event of " + event.readableBytes() + " bytes is too large");
+                throw new IllegalArgumentException(
+                        "event size must be at most " + EventFrames.MAX_EVENT + " bytes, got " + event.readableBytes());
             }
             size += EventFrames.sizeOf(event);
         }
         if (size > MAX_DATA) {
-            throw new IllegalArgumentException("events of " + size + " bytes together do not fit into one append");
+            throw new IllegalArgumentException("append size must be at most " + MAX_DATA + " bytes, got " + size);
         }
         AppendBlockEnd end = new AppendBlockEnd(
                 writerId, (int) size, Unpooled.EMPTY_BUFFER, events.size(), lastEventNumber, requestId);
@@ -53,16 +54,15 @@ public final class AppendBlocks {
     }
 
     /**
-     * One append whose data a callback writes straight into the frame, without a copy in between.
+     * Encodes an append whose data is written directly into the frame by a callback, avoiding an intermediate copy.
      *
-     * @param end ends the block: it says how many bytes are to be written, at most {@link #MAX_DATA}, and has no data
-     *     itself
-     * @param data writes exactly that many bytes
+     * @param end the block end, which specifies the data size (at most {@link #MAX_DATA}) and carries no data itself
+     * @param data must write exactly the specified number of bytes
      */
     public static ByteBuf encode(ByteBufAllocator allocator, AppendBlockEnd end, Consumer<ByteBuf> data) {
         int size = end.sizeOfWholeEvents();
         if (size < 0 || size > MAX_DATA) {
-            throw new IllegalArgumentException(size + " bytes do not fit into one append");
+            throw new IllegalArgumentException("append size must be between 0 and " + MAX_DATA + " bytes, got " + size);
         }
         int total = BLOCK_HEADER_BYTES + size + WireEncoder.sizeOf(end);
         ByteBuf out = allocator.buffer(total, total);
@@ -71,7 +71,7 @@ public final class AppendBlocks {
         data.accept(out);
         if (out.writerIndex() != BLOCK_HEADER_BYTES + size) {
             out.release();
-            throw new IllegalArgumentException("an append of " + size + " bytes was filled with others");
+            throw new IllegalArgumentException("append data does not match the declared size of " + size + " bytes");
         }
         WireEncoder.encode(end, out);
         return out;

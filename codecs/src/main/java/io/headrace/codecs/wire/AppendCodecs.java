@@ -11,7 +11,7 @@ import io.headrace.codecs.wire.AppendReply.ConditionalCheckFailed;
 import io.headrace.codecs.wire.AppendReply.DataAppended;
 import java.util.List;
 
-/** The layouts of {@link AppendCommand} and {@link AppendReply}. */
+/** Codecs for {@link AppendCommand} and {@link AppendReply}. */
 final class AppendCodecs {
 
     static final List<Codec<?>> ALL = List.of(

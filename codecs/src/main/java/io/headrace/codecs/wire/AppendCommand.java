@@ -4,27 +4,27 @@ package io.headrace.codecs.wire;
 import io.netty.buffer.ByteBuf;
 import java.util.UUID;
 
-/** A command by which a client appends; {@link AppendStream} assembles appends from them. */
+/** A client command on the append path. {@link AppendStream} assembles these commands into appends. */
 public sealed interface AppendCommand extends WireCommand {
 
-    /** Identifies the writer: one for each client object and segment. */
+    /** Returns the writer ID, which is unique per client writer instance and segment. */
     UUID writerId();
 
-    /** Says which segment the appends of a writer go to, from here on and on this connection. */
+    /** Binds a writer to a segment for subsequent appends on this connection. */
     record SetupAppend(long requestId, UUID writerId, String segment, String delegationToken)
             implements AppendCommand, Request {}
 
-    /** The first part of an append; {@link AppendBlockEnd} tells what its bytes are. */
+    /** The first part of an append. The following {@link AppendBlockEnd} describes its contents. */
     record AppendBlock(UUID writerId, ByteBuf data) implements AppendCommand {}
 
     /**
      * Completes an append.
      *
-     * @param sizeOfWholeEvents how many bytes of the block come before its {@link PartialEvent} or {@link Padding}
-     * @param data continues the partial event; may be empty
-     * @param numEvents number of events in the append, above 0
-     * @param lastEventNumber number of the last of them
-     * @param requestId that of the writer's {@link SetupAppend}, -1 if unknown
+     * @param sizeOfWholeEvents the number of bytes in the block before its {@link PartialEvent} or {@link Padding}
+     * @param data the remainder of the partial event; may be empty
+     * @param numEvents the number of events in the append, at least 1
+     * @param lastEventNumber the number of the last event
+     * @param requestId the request ID of the writer's {@link SetupAppend}, or -1 if unknown
      */
     record AppendBlockEnd(
             UUID writerId, int sizeOfWholeEvents, ByteBuf data, int numEvents, long lastEventNumber, long requestId)
@@ -33,12 +33,12 @@ public sealed interface AppendCommand extends WireCommand {
     /**
      * Appends one event if the segment has the expected length.
      *
-     * @param event with its header, as it is to be stored
+     * @param event the event in stored form, including its header
      */
     record ConditionalAppend(UUID writerId, long eventNumber, long expectedOffset, ByteBuf event, long requestId)
             implements AppendCommand {}
 
-    /** Appends bytes as they are, counted as one event, if the segment has the expected length. */
+    /** Appends raw bytes, counted as one event, if the segment has the expected length. */
     record ConditionalBlockEnd(UUID writerId, long eventNumber, long expectedOffset, ByteBuf data, long requestId)
             implements AppendCommand {}
 }

@@ -3,28 +3,31 @@ package io.headrace.codecs.wire;
 
 import java.util.UUID;
 
-/** Answers about appends. */
+/** A reply to an append command. */
 public sealed interface AppendReply extends Reply {
 
     /**
-     * Appends of this writer may begin.
+     * Confirms that the writer may start appending.
      *
-     * @param lastEventNumber all events up to it are stored; {@link #NEVER_WROTE} if there are none
+     * @param lastEventNumber all events up to this number are stored; {@link #NEVER_WROTE} if the writer has no stored
+     *     events
      */
     record AppendSetup(long requestId, String segment, UUID writerId, long lastEventNumber) implements AppendReply {
         public static final long NEVER_WROTE = Long.MIN_VALUE;
     }
 
     /**
-     * All events up to {@code eventNumber} are durable.
+     * Acknowledges that all events up to {@code eventNumber} are durable.
      *
-     * @param previousEventNumber the last one that was acknowledged before
-     * @param currentSegmentWriteOffset length of the segment after the append
+     * @param previousEventNumber the previously acknowledged event number
+     * @param currentSegmentWriteOffset the segment length after the append
      */
     record DataAppended(
             UUID writerId, long eventNumber, long previousEventNumber, long requestId, long currentSegmentWriteOffset)
             implements AppendReply {}
 
-    /** The segment had another length than a conditional append expected; nothing was stored. */
+    /**
+     * Indicates that a conditional append was rejected because the segment length did not match. No data was stored.
+     */
     record ConditionalCheckFailed(UUID writerId, long eventNumber, long requestId) implements AppendReply {}
 }

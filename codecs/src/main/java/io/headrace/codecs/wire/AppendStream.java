@@ -16,33 +16,33 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles the appends of one connection from its commands. The owner of the connection passes it every {@link
- * AppendCommand} in the order of arrival, on one thread, and handles other commands itself. After a {@link
- * WireFormatException} the connection has to be closed, and the stream is not to be used any more.
+ * Assembles the commands of one connection into appends. The caller passes in every {@link AppendCommand} in arrival
+ * order, on a single thread, and handles all other commands itself. After a {@link WireFormatException}, the caller
+ * must close the connection and discard this instance.
  *
- * <p>An append consists of slices of the buffers that its commands came in. They are not copied and not retained: a block
- * is held until its end arrives, so the buffers must stay valid until the append that comes out has been handled.
+ * <p>An append consists of slices of the command buffers, which are neither copied nor retained. A block is held until
+ * its end arrives, so the buffers must remain valid until the resulting append has been handled.
  */
 public final class AppendStream {
-    /** In {@link Append#expectedOffset}: append whatever the length is. */
+    /** Value of {@link Append#expectedOffset} that disables the length check. */
     public static final long UNCONDITIONAL = -1;
 
-    /** Most writers on a connection; clients take a new one after 2,000. */
+    /** Maximum number of writers per connection. Clients open a new connection after 2,000. */
     public static final int MAX_WRITERS = 4_000;
 
-    /** Most characters in the name of a segment; the longest legal ones have less than 700. */
+    /** Maximum segment name length. The longest valid names have fewer than 700 characters. */
     public static final int MAX_SEGMENT_NAME = 1_024;
 
     private final Map<UUID, Writer> writers = new HashMap<>();
     private @Nullable AppendBlock pending;
 
     /**
-     * A whole append.
+     * A complete append.
      *
-     * @param eventNumber number of its last event
-     * @param eventCount at least 1, also when there is no data
-     * @param expectedOffset the length that the segment must have, or {@link #UNCONDITIONAL}
-     * @param data to be stored as it is; see {@link AppendStream} on how long it is valid
+     * @param eventNumber the number of the last event
+     * @param eventCount at least 1, even if the data is empty
+     * @param expectedOffset the required segment length, or {@link #UNCONDITIONAL}
+     * @param data the bytes to store; see {@link AppendStream} for the buffer's lifetime
      */
     public record Append(
             String segment,
@@ -63,18 +63,18 @@ public final class AppendStream {
     }
 
     /**
-     * Takes the next command.
+     * Processes the next command.
      *
-     * @return the append that it completes, if any. {@link SetupAppend} completes none; the caller has to answer it
-     * @throws WireFormatException if the command is not allowed here
+     * @return the completed append, or null. Always null for {@link SetupAppend}, to which the caller must respond
+     * @throws WireFormatException if the command is invalid in the current state
      */
     public @Nullable Append accept(AppendCommand command) {
         if (command instanceof AppendBlockEnd end) {
             return end(end);
         }
         if (pending != null) {
-            throw new WireFormatException(command.getClass().getSimpleName() + " while the block of writer "
-                    + pending.writerId() + " is open");
+            throw new WireFormatException("unexpected " + command.getClass().getSimpleName()
+                    + " while the block of writer " + pending.writerId() + " is open");
         }
         if (command instanceof SetupAppend setup) {
             bind(setup);
@@ -96,11 +96,11 @@ public final class AppendStream {
 
     private void bind(SetupAppend setup) {
         if (setup.segment().length() > MAX_SEGMENT_NAME) {
-            throw new WireFormatException(
-                    "a segment name has " + setup.segment().length() + " characters, more than " + MAX_SEGMENT_NAME);
+            throw new WireFormatException("segment name must be at most " + MAX_SEGMENT_NAME + " characters, got "
+                    + setup.segment().length());
         }
         if (writers.size() >= MAX_WRITERS && !writers.containsKey(setup.writerId())) {
-            throw new WireFormatException("more than " + MAX_WRITERS + " writers on one connection");
+            throw new WireFormatException("connection exceeds the limit of " + MAX_WRITERS + " writers");
         }
         writers.put(setup.writerId(), new Writer(setup.segment()));
     }
@@ -108,7 +108,7 @@ public final class AppendStream {
     private Append end(AppendBlockEnd end) {
         Writer writer = writer(end.writerId());
         if (end.numEvents() <= 0) {
-            throw new WireFormatException("an append of " + end.numEvents() + " events");
+            throw new WireFormatException("number of events must be positive, got " + end.numEvents());
         }
         AppendBlock block = pending;
         pending = null;
@@ -127,7 +127,7 @@ public final class AppendStream {
     private Append conditional(UUID writerId, long eventNumber, long expectedOffset, long requestId, ByteBuf data) {
         Writer writer = writer(writerId);
         advance(writer, writerId, eventNumber);
-        // In this protocol a negative offset has always meant that there is no condition.
+        // The protocol treats any negative offset as unconditional.
         long expected = Math.max(expectedOffset, UNCONDITIONAL);
         return new Append(writer.segment, writerId, eventNumber, 1, expected, requestId, data);
     }
@@ -142,22 +142,23 @@ public final class AppendStream {
 
     private static void advance(Writer writer, UUID id, long eventNumber) {
         if (eventNumber < writer.lastEventNumber) {
-            throw new WireFormatException(
-                    "writer " + id + " went back from event " + writer.lastEventNumber + " to " + eventNumber);
+            throw new WireFormatException("event number of writer " + id + " decreased from " + writer.lastEventNumber
+                    + " to " + eventNumber);
         }
         writer.lastEventNumber = eventNumber;
     }
 
-    /** Joins the whole events of a block, the start of its partial event, and the rest of that event. */
+    /** Concatenates a block's complete events, the start of its partial event, and the remainder of that event. */
     private static ByteBuf join(AppendBlock block, AppendBlockEnd end) {
         if (!block.writerId().equals(end.writerId())) {
-            throw new WireFormatException("writer " + end.writerId() + " ends the block of writer " + block.writerId());
+            throw new WireFormatException("block end from writer " + end.writerId()
+                    + " does not match the open block of writer " + block.writerId());
         }
         ByteBuf body = block.data();
         int whole = end.sizeOfWholeEvents();
         if (whole < 0 || whole > body.readableBytes()) {
-            throw new WireFormatException(
-                    "a block of " + body.readableBytes() + " bytes with " + whole + " bytes of whole events");
+            throw new WireFormatException("sizeOfWholeEvents must be between 0 and the block size "
+                    + body.readableBytes() + ", got " + whole);
         }
         if (whole == body.readableBytes()) {
             return body;
@@ -168,31 +169,31 @@ public final class AppendStream {
             return concatenate(events, partial.data(), end.data());
         }
         if (end.data().isReadable()) {
-            throw new WireFormatException("a padded block goes on in its end");
+            throw new WireFormatException("AppendBlockEnd must not carry data after a padded block");
         }
         return events;
     }
 
-    /** The one frame behind the whole events: padding, or a partial event. */
+    /** Decodes the single frame after the complete events, which is either padding or a partial event. */
     private static WireCommand tail(ByteBuf tail) {
         if (tail.readableBytes() < FrameHeader.BYTES) {
-            throw new WireFormatException("a block ends in " + tail.readableBytes() + " stray bytes");
+            throw new WireFormatException("append block has " + tail.readableBytes() + " unexpected trailing bytes");
         }
         int type = tail.readInt();
         int length = tail.readInt();
         if (length != tail.readableBytes()) {
-            throw new WireFormatException(
-                    "a frame of " + length + " bytes ends a block that has " + tail.readableBytes() + " bytes left");
+            throw new WireFormatException("trailing frame length " + length + " does not match the "
+                    + tail.readableBytes() + " bytes remaining in the append block");
         }
         WireCommand command = WireDecoder.decode(type, tail);
         if (command instanceof WireCommand.PartialEvent || command instanceof WireCommand.Padding) {
             return command;
         }
-        throw new WireFormatException(command.getClass().getSimpleName() + " inside a block");
+        throw new WireFormatException("unexpected " + command.getClass().getSimpleName() + " inside an append block");
     }
 
     private static ByteBuf concatenate(ByteBuf... parts) {
-        // Empty parts must stay out: a composite would release them, and with them the buffer that they are slices of.
+        // Skip empty parts: the composite would release them, which also releases their parent buffer.
         List<ByteBuf> filled = new ArrayList<>(parts.length);
         for (ByteBuf part : parts) {
             if (part.isReadable()) {

@@ -5,9 +5,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * How one command is read and written.
+ * Encodes and decodes one command type.
  *
- * @param code its type in the header of a frame
+ * @param code the type code in the frame header
  */
 record Codec<C extends WireCommand>(
         int code, Class<C> type, Function<FieldReader, C> reader, BiConsumer<C, FieldWriter> writer) {

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The table of all commands, by type code and by class. */
+/** Looks up codecs by type code or command class. */
 final class Codecs {
     private static final int MIN_CHUNK_BYTES = 3 * 8 + 2 + 1;
     private static final int LOWEST = Byte.MIN_VALUE;
@@ -34,7 +34,7 @@ final class Codecs {
     private static void add(Codec<?> codec) {
         int at = codec.code() - LOWEST;
         if (BY_CODE[at] != null || BY_CLASS.put(codec.type(), codec) != null) {
-            throw new IllegalStateException("a second codec for " + codec);
+            throw new IllegalStateException("duplicate codec " + codec);
         }
         BY_CODE[at] = codec;
     }
@@ -42,7 +42,7 @@ final class Codecs {
     static Codec<?> byCode(int code) {
         Codec<?> codec = code < LOWEST || code > Byte.MAX_VALUE ? null : BY_CODE[code - LOWEST];
         if (codec == null) {
-            throw new WireFormatException("there is no command of type " + code);
+            throw new WireFormatException("unknown command type " + code);
         }
         return codec;
     }
@@ -50,7 +50,7 @@ final class Codecs {
     static Codec<?> of(WireCommand command) {
         Codec<?> codec = BY_CLASS.get(command.getClass());
         if (codec == null) {
-            throw new IllegalStateException("there is no codec for " + command.getClass());
+            throw new IllegalStateException("no codec registered for " + command.getClass());
         }
         return codec;
     }

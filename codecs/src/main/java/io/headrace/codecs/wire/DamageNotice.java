@@ -8,22 +8,23 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a reader that stored bytes of a segment are corrupt or missing.
+ * Notifies a reader that a stored range of a segment is corrupt or missing.
  *
- * <p>Pravega's protocol has no reply for this, so the notice travels as the text of {@link AuthTokenCheckFailed}. That is the only
- * reply that the Pravega client 0.13 passes to the application at once, with its text, and without moving the reader. It retries
- * an {@code ErrorMessage} for minutes, and after {@code SegmentIsTruncated} it returns to the start of the segment.
+ * <p>Pravega's protocol has no reply for this case, so the notice is sent as the text of {@link AuthTokenCheckFailed}.
+ * That is the only reply that the Pravega client 0.13 passes to the application immediately, with its text, and without
+ * moving the reader. The client retries an {@code ErrorMessage} for minutes, and returns to the start of the segment
+ * after {@code SegmentIsTruncated}.
  *
- * @param from offset of the first damaged byte
- * @param to offset after the last damaged byte
- * @param resumeOffset the event boundary at which readers may continue; -1 unless an operator has skipped the range
- * @param cause names the chunk and its fault
+ * @param from start offset of the damaged range, inclusive
+ * @param to end offset of the damaged range, exclusive
+ * @param resumeOffset the event boundary at which readers may resume; -1 unless an operator has skipped the range
+ * @param cause describes the affected chunk and the error
  */
 public record DamageNotice(String segment, long from, long to, long resumeOffset, String cause) {
     private static final Pattern TEXT = Pattern.compile(
             "damaged data: [^;]*, offsets (\\d{1,18}) to (\\d{1,18}): ([^;]*); (?:skipped, resume at offset (\\d{1,18}))?");
 
-    /** Decodes the reply to a read of a segment; null if it is not a notice. */
+    /** Extracts the notice from a read reply, or returns null if the reply is not a notice. */
     public static @Nullable DamageNotice of(String segment, Reply reply) {
         Matcher text = TEXT.matcher(reply instanceof AuthTokenCheckFailed failed ? failed.serverStackTrace() : "");
         if (!text.lookingAt()) {
@@ -37,7 +38,7 @@ public record DamageNotice(String segment, long from, long to, long resumeOffset
                 text.group(3));
     }
 
-    /** The text for people, which is also the wire format. */
+    /** Returns the human-readable message, which is also the wire format. */
     public String message() {
         String stream = SegmentName.parse(segment)
                 .map(name -> "stream " + name.scopedStream() + ", ")

@@ -4,24 +4,29 @@ package io.headrace.codecs.wire;
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
-/** Events as they lie in a segment, one behind the other: i32 0, i32 length, that many bytes. */
+/**
+ * Reads and writes events in segment format. Events are stored consecutively, each as i32 0, i32 length and payload.
+ */
 public final class EventFrames {
     /** Size of the header before each event, in bytes. */
     public static final int HEADER_BYTES = 8;
 
-    /** Largest event that can be written as a whole, in bytes, without its header. Larger ones take many appends. */
+    /**
+     * Maximum size of an event in a single append, in bytes, excluding the header. Larger events require multiple
+     * appends.
+     */
     public static final int MAX_EVENT = 8 << 20;
 
     static final int TYPE = 0;
 
     private EventFrames() {}
 
-    /** Size of the event with its header, in bytes. */
+    /** Returns the event size in bytes, including the header. */
     public static int sizeOf(ByteBuf event) {
         return HEADER_BYTES + event.readableBytes();
     }
 
-    /** Writes the event with its header; does not move the indexes of {@code event}. */
+    /** Writes the event with its header. Does not modify the indexes of {@code event}. */
     public static void write(ByteBuf out, ByteBuf event) {
         int length = event.readableBytes();
         out.writeInt(TYPE);
@@ -39,9 +44,10 @@ public final class EventFrames {
     /**
      * Reads the event at the reader index.
      *
-     * @param maxLength of an event, in bytes; other clients may have written events of up to 2 GiB
-     * @return a slice of {@code in}, not retained; null if not all of the event is there: nothing was read
-     * @throws WireFormatException if there is no event, or one above {@code maxLength}
+     * @param maxLength the maximum event size in bytes; other clients may have written events of up to 2 GiB
+     * @return an unretained slice of {@code in}, or null if the event is incomplete, in which case no bytes are
+     *     consumed
+     * @throws WireFormatException if the header is invalid or the event exceeds {@code maxLength}
      */
     public static @Nullable ByteBuf read(ByteBuf in, int maxLength) {
         if (in.readableBytes() < HEADER_BYTES) {
@@ -50,8 +56,8 @@ public final class EventFrames {
         int type = in.getInt(in.readerIndex());
         int length = in.getInt(in.readerIndex() + 4);
         if (type != TYPE || length < 0 || length > maxLength) {
-            throw new WireFormatException("no event, or too large a one: type " + type + ", length " + length
-                    + " (at most " + maxLength + ")");
+            throw new WireFormatException(
+                    "invalid or oversized event: type " + type + ", length " + length + " (maximum " + maxLength + ")");
         }
         if (in.readableBytes() - HEADER_BYTES < length) {
             return null;

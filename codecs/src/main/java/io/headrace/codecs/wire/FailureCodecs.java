@@ -15,7 +15,7 @@ import io.headrace.codecs.wire.FailureReply.TableSegmentNotEmpty;
 import io.headrace.codecs.wire.FailureReply.WrongHost;
 import java.util.List;
 
-/** The layouts of {@link FailureReply}. */
+/** Codecs for {@link FailureReply}. */
 final class FailureCodecs {
 
     static final List<Codec<?>> ALL = List.of(

@@ -4,18 +4,18 @@ package io.headrace.codecs.wire;
 import java.util.UUID;
 
 /**
- * The reply to a request that failed, and why. {@code serverStackTrace} is free text for the client's log, cut off at
- * 65,535 encoded bytes. The shorter constructors leave it empty.
+ * A reply to a failed request. {@code serverStackTrace} is free-form text for the client's log, truncated to 65,535
+ * encoded bytes. The convenience constructors leave it empty.
  */
 public sealed interface FailureReply extends Reply {
 
-    /** Free text, often empty. */
+    /** Returns free-form diagnostic text, which is often empty. */
     String serverStackTrace();
 
     /**
-     * The segment is not served here; the client has to ask the controller again.
+     * This node does not serve the segment. The client must query the controller again.
      *
-     * @param correctHost the client ignores it and asks the controller
+     * @param correctHost ignored by the client, which queries the controller instead
      */
     record WrongHost(long requestId, String segment, String correctHost, String serverStackTrace)
             implements FailureReply {
@@ -25,9 +25,9 @@ public sealed interface FailureReply extends Reply {
     }
 
     /**
-     * The segment takes no more data.
+     * The segment is sealed and accepts no more data.
      *
-     * @param offset that of the request; the event number of a failed append; -1 if there is none
+     * @param offset the requested offset, the event number of a failed append, or -1 if neither applies
      */
     record SegmentIsSealed(long requestId, String segment, String serverStackTrace, long offset)
             implements FailureReply {
@@ -43,9 +43,9 @@ public sealed interface FailureReply extends Reply {
     }
 
     /**
-     * The segment was never made, or deleted, or merged into another.
+     * The segment was never created, or has been deleted or merged into another segment.
      *
-     * @param offset that of the request; -1 if there is none
+     * @param offset the requested offset, or -1 if not applicable
      */
     record NoSuchSegment(long requestId, String segment, String serverStackTrace, long offset) implements FailureReply {
         public NoSuchSegment(long requestId, String segment, long offset) {
@@ -54,7 +54,7 @@ public sealed interface FailureReply extends Reply {
     }
 
     /**
-     * Another connection of the writer has written: the client has to set up again, which tells it the last event number.
+     * The writer has appended on another connection. The client must repeat the setup to obtain the last event number.
      */
     record InvalidEventNumber(UUID writerId, long requestId, String serverStackTrace, long eventNumber)
             implements FailureReply {
@@ -64,10 +64,10 @@ public sealed interface FailureReply extends Reply {
     }
 
     /**
-     * The offset lies before the start of a truncated segment, or a condition on an offset failed.
+     * The offset precedes the start of a truncated segment, or an offset condition failed.
      *
-     * @param startOffset the first offset that is left; the length of a table
-     * @param offset that of the request
+     * @param startOffset the first available offset, or the length if the segment is a table
+     * @param offset the requested offset
      */
     record SegmentIsTruncated(long requestId, String segment, long startOffset, String serverStackTrace, long offset)
             implements FailureReply {
@@ -79,7 +79,7 @@ public sealed interface FailureReply extends Reply {
     /**
      * The server does not support the operation.
      *
-     * @param operationName the request in lower camel case, such as {@code readTableEntriesDelta}
+     * @param operationName the request name in lower camel case, such as {@code readTableEntriesDelta}
      */
     record OperationUnsupported(long requestId, String operationName, String serverStackTrace) implements FailureReply {
         public OperationUnsupported(long requestId, String operationName) {
@@ -88,9 +88,9 @@ public sealed interface FailureReply extends Reply {
     }
 
     /**
-     * The delegation token does not allow the request.
+     * The delegation token does not authorize the request.
      *
-     * @param errorCode one of the constants; whatever else is received counts as {@link #CHECK_FAILED}
+     * @param errorCode one of this record's constants; unknown codes are mapped to {@link #CHECK_FAILED}
      */
     record AuthTokenCheckFailed(long requestId, String serverStackTrace, int errorCode) implements FailureReply {
         public static final int UNSPECIFIED = -1;
@@ -109,8 +109,8 @@ public sealed interface FailureReply extends Reply {
     /**
      * The request was invalid.
      *
-     * @param message cut off like a stack trace
-     * @param errorCode one of the constants; whatever else is received counts as {@link #UNSPECIFIED}
+     * @param message the error message, truncated like a stack trace
+     * @param errorCode one of this record's constants; unknown codes are mapped to {@link #UNSPECIFIED}
      */
     record ErrorMessage(long requestId, String segment, String message, int errorCode) implements FailureReply {
         public static final int UNSPECIFIED = -1;

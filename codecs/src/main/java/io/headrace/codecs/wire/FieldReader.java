@@ -12,13 +12,13 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * Reads the fields of one payload in their order. Lengths and counts are compared with the bytes that are left before
- * anything is allocated. An {@code optional} field may be missing at the end of the payload.
+ * Reads the fields of a payload sequentially. Lengths and counts are validated against the remaining bytes before
+ * memory is allocated. An {@code optional} field may be missing at the end of the payload.
  */
 final class FieldReader {
     /**
-     * Most elements of a list. The objects of an element can be several times its encoded size; this keeps them within
-     * the size of a frame. Clients send at most 256 at a time.
+     * Maximum list size. A decoded element can be several times larger than its encoding; this limit keeps the decoded
+     * list within the size of a frame. Clients send at most 256 elements at a time.
      */
     static final int MAX_ELEMENTS = 1 << 17;
 
@@ -66,22 +66,22 @@ final class FieldReader {
         return size == 0 ? "" : ModifiedUtf8.read(in, size);
     }
 
-    /** A length and that many bytes, as a slice. */
+    /** Reads length-prefixed bytes as a slice. */
     ByteBuf bytes() {
         return slice(i32());
     }
 
-    /** All bytes that are left, as a slice. */
+    /** Reads all remaining bytes as a slice. */
     ByteBuf rest() {
         return slice(left());
     }
 
-    /** An event with its header, as a slice. */
+    /** Reads an event, including its header, as a slice. */
     ByteBuf event() {
         need(EventFrames.HEADER_BYTES);
         int type = in.getInt(in.readerIndex());
         if (type != EventFrames.TYPE) {
-            throw new WireFormatException("an event has the type " + type + " instead of 0");
+            throw new WireFormatException("event type must be 0, got " + type);
         }
         int length = in.getInt(in.readerIndex() + 4);
         if (length < 0 || length > left() - EventFrames.HEADER_BYTES) {
@@ -106,20 +106,21 @@ final class FieldReader {
         return left() > 0 ? utf() : "";
     }
 
-    /** Unlike {@link #optionalI64} this field is missing only if nothing at all is left. */
+    /** Like {@link #optionalI64}, but returns the default only if no bytes remain. */
     long i64IfAnyLeft(long otherwise) {
         return left() > 0 ? i64() : otherwise;
     }
 
     /**
-     * A count and that many elements.
+     * Reads a count-prefixed list.
      *
-     * @param minBytes least encoded size of an element, in bytes, above 0
+     * @param minBytes the minimum encoded size of an element; must be positive
      */
     <T> List<T> list(int minBytes, Function<FieldReader, T> element) {
         int count = i32();
         if (count < 0 || count > left() / minBytes || count > MAX_ELEMENTS) {
-            throw new WireFormatException("a list of " + count + " elements in " + left() + " bytes is not possible");
+            throw new WireFormatException(
+                    "invalid list size: " + count + " elements with " + left() + " bytes remaining");
         }
         List<T> list = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
@@ -136,9 +137,9 @@ final class FieldReader {
         return list(MIN_KEY_BYTES + MIN_VALUE_BYTES, in -> new TableEntry(in.key(), in.value()));
     }
 
-    /** An empty key has no version. */
+    /** Reads a table key. An empty key has no version. */
     private TableKey key() {
-        i32(); // redundant: follows from the length of the key
+        i32(); // redundant: implied by the key length
         int length = i32();
         if (length == 0) {
             return new TableKey(Unpooled.EMPTY_BUFFER, TableKey.NO_VERSION);
@@ -147,14 +148,14 @@ final class FieldReader {
     }
 
     private ByteBuf value() {
-        i32(); // redundant: follows from the length of the value
+        i32(); // redundant: implied by the value length
         return bytes();
     }
 
-    /** Each part is empty if it is missing. */
+    /** Reads iterator arguments. Missing fields default to empty buffers. */
     IteratorArgs iteratorArgs() {
         ByteBuf token = bytesOrNone();
-        bytesOrNone(); // a prefix filter that no longer exists
+        bytesOrNone(); // obsolete prefix filter
         return new IteratorArgs(token, bytesOrNone(), bytesOrNone());
     }
 
@@ -174,7 +175,6 @@ final class FieldReader {
     }
 
     private WireFormatException tooShort(int bytes) {
-        return new WireFormatException(
-                "a field of " + bytes + " bytes does not fit into the " + left() + " that are left");
+        return new WireFormatException("cannot read a field of " + bytes + " bytes, " + left() + " remaining");
     }
 }

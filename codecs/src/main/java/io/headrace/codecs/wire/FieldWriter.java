@@ -11,8 +11,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the fields of one payload in their order, first to measure them, then to write them. The indexes of source
- * buffers do not move.
+ * Receives the fields of a payload in order. Encoding takes two passes: one computes the size and the other writes.
+ * Source buffer indexes are not modified.
  */
 abstract sealed class FieldWriter {
 
@@ -26,20 +26,23 @@ abstract sealed class FieldWriter {
 
     abstract FieldWriter utf(String value);
 
-    /** Bytes without a length in front. */
+    /** Writes bytes without a length prefix. */
     abstract FieldWriter raw(ByteBuf value);
 
-    /** The payload of a command, which has at most one such field. It need not be copied. */
+    /**
+     * Writes the command's payload field, which implementations may share instead of copying. A command has at most one
+     * such field.
+     */
     FieldWriter rest(ByteBuf value) {
         return raw(value);
     }
 
-    /** As {@link #rest}, with the length in front. */
+    /** Like {@link #rest}, but with a length prefix. */
     final FieldWriter payload(ByteBuf value) {
         return i32(value.readableBytes()).rest(value);
     }
 
-    /** A length and that many bytes. */
+    /** Writes length-prefixed bytes. */
     final FieldWriter bytes(ByteBuf value) {
         return i32(value.readableBytes()).raw(value);
     }
@@ -52,7 +55,7 @@ abstract sealed class FieldWriter {
         return i64(value.getMostSignificantBits()).i64(value.getLeastSignificantBits());
     }
 
-    /** Free text, cut off where it becomes too long. */
+    /** Writes free-form text, truncating it if it is too long. */
     final FieldWriter text(String value) {
         return utf(ModifiedUtf8.cut(value));
     }
@@ -85,29 +88,30 @@ abstract sealed class FieldWriter {
 
     final FieldWriter iteratorArgs(IteratorArgs args) {
         return bytes(args.continuationToken())
-                .i32(0) // a prefix filter that no longer exists
+                .i32(0) // obsolete prefix filter
                 .bytes(args.fromKey())
                 .bytes(args.toKey());
     }
 
-    /** Adds up the encoded size of the fields. */
+    /** Computes the encoded size of the fields. */
     static final class Measure extends FieldWriter {
         private long size;
         private @Nullable ByteBuf payload;
 
         /**
-         * Size of a frame with these fields, in bytes.
+         * Returns the frame size in bytes.
          *
-         * @throws IllegalArgumentException if it is above {@link FrameHeader#MAX_FRAME}
+         * @throws IllegalArgumentException if the size exceeds {@link FrameHeader#MAX_FRAME}
          */
         int frameSize() {
             if (size > FrameHeader.MAX_PAYLOAD) {
-                throw new IllegalArgumentException("a payload of " + size + " bytes does not fit into a frame");
+                throw new IllegalArgumentException(
+                        "frame payload must be at most " + FrameHeader.MAX_PAYLOAD + " bytes, got " + size);
             }
             return FrameHeader.BYTES + (int) size;
         }
 
-        /** What was given to {@link #rest}, if anything. */
+        /** Returns the buffer passed to {@link #rest}, or null if there is none. */
         @Nullable
         ByteBuf payload() {
             return payload;
@@ -147,7 +151,8 @@ abstract sealed class FieldWriter {
         FieldWriter utf(String value) {
             long length = ModifiedUtf8.sizeOf(value);
             if (length > ModifiedUtf8.MAX_BYTES) {
-                throw new IllegalArgumentException("a string of " + length + " encoded bytes is too long");
+                throw new IllegalArgumentException(
+                        "string must be at most " + ModifiedUtf8.MAX_BYTES + " encoded bytes, got " + length);
             }
             size += 2 + length;
             return this;
@@ -160,23 +165,23 @@ abstract sealed class FieldWriter {
         }
     }
 
-    /** Writes into a buffer that has room for it all. */
+    /** Writes the fields to a buffer with sufficient capacity. */
     static final class Copy extends FieldWriter {
         private final ByteBuf out;
         private final boolean leaveOut;
         private int leftOutAt;
 
         /**
-         * Writes to the end of a buffer.
+         * Creates a writer that appends to a buffer.
          *
-         * @param leaveOut do not copy what is given to {@link #rest}, but note where it belongs
+         * @param leaveOut if true, {@link #rest} records the payload's position instead of copying it
          */
         Copy(ByteBuf out, boolean leaveOut) {
             this.out = out;
             this.leaveOut = leaveOut;
         }
 
-        /** Where in the buffer the bytes belong that were left out. */
+        /** Returns the buffer index at which the skipped payload must be inserted. */
         int leftOutAt() {
             return leftOutAt;
         }

@@ -5,16 +5,16 @@ import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Strings as {@link java.io.DataOutput#writeUTF} lays them out, without the length in front: NUL takes two bytes, and a
- * character outside of the basic plane is written as its two surrogates of three bytes each.
+ * Encodes strings like {@link java.io.DataOutput#writeUTF}, but without the length prefix. NUL takes two bytes, and a
+ * supplementary character is written as two three-byte surrogates.
  */
 public final class ModifiedUtf8 {
-    /** Most encoded bytes of a string. */
+    /** Maximum encoded size of a string. */
     static final int MAX_BYTES = 0xFFFF;
 
     private ModifiedUtf8() {}
 
-    /** Encoded size of {@code text}, in bytes. */
+    /** Returns the encoded size of {@code text} in bytes. */
     public static long sizeOf(String text) {
         long size = 0;
         for (int i = 0; i < text.length(); i++) {
@@ -23,7 +23,7 @@ public final class ModifiedUtf8 {
         return size;
     }
 
-    /** The longest start of {@code text} that can be encoded. */
+    /** Returns the longest prefix of {@code text} that fits in {@link #MAX_BYTES}. */
     static String cut(String text) {
         int size = 0;
         for (int i = 0; i < text.length(); i++) {
@@ -35,7 +35,7 @@ public final class ModifiedUtf8 {
         return text;
     }
 
-    /** Writes {@code text}, of which {@code size} is the encoded size. */
+    /** Writes {@code text}, whose encoded size must be {@code size}. */
     public static void write(ByteBuf out, String text, int size) {
         if (size == text.length()) {
             out.writeCharSequence(text, StandardCharsets.US_ASCII);
@@ -59,8 +59,8 @@ public final class ModifiedUtf8 {
     }
 
     /**
-     * Reads {@code size} bytes, which the caller has checked to be there. Characters that are not encoded in their
-     * canonical length are refused, so that a text takes the same space when it is written again.
+     * Decodes {@code size} bytes; the caller must ensure that they are readable. Non-canonical encodings are rejected,
+     * so that re-encoding a string yields the same size.
      */
     public static String read(ByteBuf in, int size) {
         byte[] bytes = new byte[size];
@@ -106,7 +106,7 @@ public final class ModifiedUtf8 {
     }
 
     private static WireFormatException malformed(int at) {
-        return new WireFormatException("a string is not modified UTF-8 at its byte " + at);
+        return new WireFormatException("malformed modified UTF-8 at byte " + at);
     }
 
     private static int sizeOf(char c) {

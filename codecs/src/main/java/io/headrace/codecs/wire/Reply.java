@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.codecs.wire;
 
-/** The answer to a {@link Request} or to an append. */
+/** A reply to a {@link Request} or an append. */
 public sealed interface Reply extends WireCommand
         permits AppendReply, SegmentReply, TableReply, FailureReply, AdminReply {
 
-    /** That of the request; -1 if an old peer left it out. */
+    /** Returns the request ID, or -1 if an older peer omitted it. */
     long requestId();
 }

@@ -1,16 +1,16 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.codecs.wire;
 
-/** A command that asks for exactly one reply, which repeats its {@link #requestId}. */
+/** A command that expects exactly one reply with the same {@link #requestId}. */
 public sealed interface Request extends WireCommand
         permits AppendCommand.SetupAppend, SegmentRequest, TableRequest, AdminRequest {
 
-    /** Chosen by the client; has no meaning to the server. */
+    /** Returns the client-assigned request ID, which is opaque to the server. */
     long requestId();
 
-    /** The segment that the request is about (the target of a merge); empty if it is about none. */
+    /** Returns the segment name (the target for a merge), or an empty string if the request has no segment. */
     String segment();
 
-    /** Proves what the caller may do; empty when authorisation is off. */
+    /** Returns the token that authorizes the request, or an empty string if authorization is disabled. */
     String delegationToken();
 }

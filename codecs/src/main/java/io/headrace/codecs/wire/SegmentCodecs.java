@@ -28,7 +28,7 @@ import io.headrace.codecs.wire.SegmentRequest.UpdateSegmentAttribute;
 import io.headrace.codecs.wire.SegmentRequest.UpdateSegmentPolicy;
 import java.util.List;
 
-/** The layouts of {@link SegmentRequest} and {@link SegmentReply}. */
+/** Codecs for {@link SegmentRequest} and {@link SegmentReply}. */
 final class SegmentCodecs {
     private static final int UPDATE_BYTES = 16 + 1 + 2 * 8;
     private static final int MIN_MERGED_BYTES = 2 + 8;

@@ -4,23 +4,23 @@ package io.headrace.codecs.wire;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 
-/** Answers to {@link SegmentRequest}s, and to the creation and deletion of tables. */
+/** A reply to a {@link SegmentRequest}, or to a request that creates or deletes a table. */
 public sealed interface SegmentReply extends Reply {
 
     /**
-     * Data from a segment.
+     * Data read from a segment.
      *
-     * @param segment as in the request
-     * @param offset as in the request; the data starts exactly here
-     * @param endOfSegment the segment is sealed and nothing follows the data
+     * @param segment the requested segment
+     * @param offset the requested offset, at which the data starts
+     * @param endOfSegment true if the segment is sealed and no more data follows
      */
     record SegmentRead(String segment, long offset, boolean atTail, boolean endOfSegment, ByteBuf data, long requestId)
             implements SegmentReply {}
 
     /**
-     * State and extent of a segment.
+     * The state and offsets of a segment.
      *
-     * @param lastModified milliseconds since 1970
+     * @param lastModified milliseconds since the Unix epoch
      */
     record StreamSegmentInfo(
             long requestId,
@@ -33,12 +33,12 @@ public sealed interface SegmentReply extends Reply {
             long startOffset)
             implements SegmentReply {}
 
-    /** Also answers the creation of tables and of transient segments; then {@code segment} is the name that was chosen. */
+    /** Confirms the creation of a segment, table or transient segment. {@code segment} is the assigned name. */
     record SegmentCreated(long requestId, String segment) implements SegmentReply {}
 
     record SegmentSealed(long requestId, String segment) implements SegmentReply {}
 
-    /** Also answers the deletion of tables. */
+    /** Confirms the deletion of a segment or table. */
     record SegmentDeleted(long requestId, String segment) implements SegmentReply {}
 
     record SegmentTruncated(long requestId, String segment) implements SegmentReply {}
@@ -48,28 +48,28 @@ public sealed interface SegmentReply extends Reply {
     /**
      * The value of an attribute.
      *
-     * @param value {@link SegmentRequest.AttributeUpdate#NO_VALUE} if it is not set
+     * @param value the value, or {@link SegmentRequest.AttributeUpdate#NO_VALUE} if the attribute is not set
      */
     record SegmentAttribute(long requestId, long value) implements SegmentReply {}
 
     /**
-     * {@code success} is false if the value was not the expected one. Also answers a merge whose attribute condition
-     * failed.
+     * The result of an attribute update; {@code success} is false if the expected value did not match. Also sent when a
+     * merge's attribute condition fails.
      */
     record SegmentAttributeUpdated(long requestId, boolean success) implements SegmentReply {}
 
     /**
-     * The source is now the end of the target.
+     * Confirms that the source was appended to the target.
      *
-     * @param newTargetWriteOffset length of the target after the merge
+     * @param newTargetWriteOffset the target length after the merge
      */
     record SegmentsMerged(long requestId, String target, String source, long newTargetWriteOffset)
             implements SegmentReply {}
 
     /**
-     * All sources are now the end of the target.
+     * Confirms that all sources were appended to the target.
      *
-     * @param merged one for each source, in the order of the request
+     * @param merged one result per source, in request order
      */
     record SegmentsBatchMerged(long requestId, String target, List<MergedSource> merged) implements SegmentReply {
         public SegmentsBatchMerged {
@@ -78,9 +78,9 @@ public sealed interface SegmentReply extends Reply {
     }
 
     /**
-     * A source and where it ended up.
+     * The result of merging one source.
      *
-     * @param newTargetWriteOffset length of the target after this source was merged
+     * @param newTargetWriteOffset the target length after this source was merged
      */
     record MergedSource(String source, long newTargetWriteOffset) {}
 }

@@ -4,13 +4,13 @@ package io.headrace.codecs.wire;
 import java.util.List;
 import java.util.UUID;
 
-/** Requests about stream segments other than appends. */
+/** A stream segment request other than an append. */
 public sealed interface SegmentRequest extends Request {
 
     /**
-     * Reads from {@code offset}; at the end of an open segment the reply waits for data.
+     * Reads from {@code offset}. At the tail of an unsealed segment, the reply is delayed until data is available.
      *
-     * @param suggestedLength how many bytes the reader would like
+     * @param suggestedLength the preferred number of bytes
      */
     record ReadSegment(String segment, long offset, int suggestedLength, String delegationToken, long requestId)
             implements SegmentRequest {}
@@ -18,11 +18,11 @@ public sealed interface SegmentRequest extends Request {
     record GetStreamSegmentInfo(long requestId, String segment, String delegationToken) implements SegmentRequest {}
 
     /**
-     * Asks for a new, empty segment.
+     * Creates an empty segment.
      *
-     * @param targetRate per segment, in the unit of the scale type
+     * @param targetRate the target rate per segment, in the unit given by the scale type
      * @param scaleType 0 none, 1 KB/s, 2 events/s
-     * @param rolloverSizeBytes chunk size in long-term storage; 0 for the store's default
+     * @param rolloverSizeBytes the chunk size in long-term storage, or 0 for the default
      */
     record CreateSegment(
             long requestId,
@@ -33,7 +33,7 @@ public sealed interface SegmentRequest extends Request {
             long rolloverSizeBytes)
             implements SegmentRequest {}
 
-    /** Asks for a segment that lives no longer than the connection; the server chooses its name. */
+    /** Creates a segment that does not outlive the connection. The server assigns the name. */
     record CreateTransientSegment(long requestId, UUID writerId, String parentSegment, String delegationToken)
             implements SegmentRequest {
         @Override
@@ -55,12 +55,18 @@ public sealed interface SegmentRequest extends Request {
     record GetSegmentAttribute(long requestId, String segment, UUID attributeId, String delegationToken)
             implements SegmentRequest {}
 
-    /** Compare-and-set; {@link AttributeUpdate#NO_VALUE} stands for "absent" on both sides. */
+    /**
+     * Compares and sets an attribute. {@link AttributeUpdate#NO_VALUE} means "absent" for both the new and the expected
+     * value.
+     */
     record UpdateSegmentAttribute(
             long requestId, String segment, UUID attributeId, long newValue, long expectedValue, String delegationToken)
             implements SegmentRequest {}
 
-    /** Appends {@code source} to {@code target} and deletes it, if the attributes of the target can be updated. */
+    /**
+     * Appends {@code source} to {@code target} and deletes the source, provided that the target's attribute updates
+     * succeed.
+     */
     record MergeSegments(
             long requestId,
             String target,
@@ -78,7 +84,7 @@ public sealed interface SegmentRequest extends Request {
         }
     }
 
-    /** Appends each of {@code sources} to {@code target}, in this order. */
+    /** Appends {@code sources} to {@code target} in list order. */
     record MergeSegmentsBatch(long requestId, String target, List<String> sources, String delegationToken)
             implements SegmentRequest {
         public MergeSegmentsBatch {
@@ -92,10 +98,10 @@ public sealed interface SegmentRequest extends Request {
     }
 
     /**
-     * An update of a target attribute that comes with a merge.
+     * An attribute update applied to the target of a merge.
      *
      * @param updateType 0 only-if-absent, 1 replace, 2 replace-if-greater, 3 accumulate, 4 replace-if-equals
-     * @param oldValue what type 4 expects
+     * @param oldValue the expected value for replace-if-equals
      */
     record AttributeUpdate(UUID attributeId, int updateType, long newValue, long oldValue) {
         /** Value of an attribute that is not set. */

@@ -19,7 +19,7 @@ import io.headrace.codecs.wire.TableRequest.RemoveTableKeys;
 import io.headrace.codecs.wire.TableRequest.UpdateTableEntries;
 import java.util.List;
 
-/** The layouts of {@link TableRequest} and {@link TableReply}. */
+/** Codecs for {@link TableRequest} and {@link TableReply}. */
 final class TableCodecs {
 
     static final List<Codec<?>> ALL = List.of(

@@ -6,22 +6,22 @@ import io.headrace.codecs.wire.TableRequest.TableKey;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 
-/** Answers to {@link TableRequest}s. */
+/** A reply to a {@link TableRequest}. */
 public sealed interface TableReply extends Reply {
 
     /**
-     * Properties of a table as a whole.
+     * Table segment metadata.
      *
-     * @param keyLength length of all keys, in bytes; 0 for keys of any length
+     * @param keyLength the fixed key length in bytes, or 0 for variable-length keys
      */
     record TableSegmentInfo(
             long requestId, String segment, long startOffset, long length, long entryCount, int keyLength)
             implements TableReply {}
 
     /**
-     * The entries were stored.
+     * Confirms that the entries were stored.
      *
-     * @param updatedVersions one for each entry, in the order of the request
+     * @param updatedVersions one version per entry, in request order
      */
     record TableEntriesUpdated(long requestId, List<Long> updatedVersions) implements TableReply {
         public TableEntriesUpdated {
@@ -32,9 +32,9 @@ public sealed interface TableReply extends Reply {
     record TableKeysRemoved(long requestId, String segment) implements TableReply {}
 
     /**
-     * What was found; an absent key has the version {@link TableKey#NOT_EXISTS} and an empty value.
+     * The result of a lookup. A missing key has version {@link TableKey#NOT_EXISTS} and an empty value.
      *
-     * @param entries one for each key, in the order of the request
+     * @param entries one entry per key, in request order
      */
     record TableRead(long requestId, String segment, List<TableEntry> entries) implements TableReply {
         public TableRead {
@@ -42,7 +42,7 @@ public sealed interface TableReply extends Reply {
         }
     }
 
-    /** A page of keys; one without keys ends the iteration. */
+    /** A page of keys. An empty page ends the iteration. */
     record TableKeysRead(long requestId, String segment, List<TableKey> keys, ByteBuf continuationToken)
             implements TableReply {
         public TableKeysRead {
@@ -50,7 +50,7 @@ public sealed interface TableReply extends Reply {
         }
     }
 
-    /** A page of entries; one without entries ends the iteration. */
+    /** A page of entries. An empty page ends the iteration. */
     record TableEntriesRead(long requestId, String segment, List<TableEntry> entries, ByteBuf continuationToken)
             implements TableReply {
         public TableEntriesRead {
@@ -61,8 +61,8 @@ public sealed interface TableReply extends Reply {
     /**
      * Entries that have changed since a position.
      *
-     * @param shouldClear the requested position no longer exists: the client has to discard the entries that it knows
-     * @param lastPosition where the next request goes on
+     * @param shouldClear true if the requested position no longer exists and the client must discard its cached entries
+     * @param lastPosition the start position for the next request
      */
     record TableEntriesDeltaRead(
             long requestId,

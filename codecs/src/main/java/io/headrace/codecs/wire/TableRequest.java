@@ -4,15 +4,15 @@ package io.headrace.codecs.wire;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 
-/** Requests about table segments. A {@code tableSegmentOffset} of -1 sets no condition on the length of the table. */
+/** A table segment request. A {@code tableSegmentOffset} of -1 disables the table length check. */
 public sealed interface TableRequest extends Request {
 
     /**
-     * Asks for a new, empty table.
+     * Creates an empty table.
      *
-     * @param sortedDeprecated has no effect
-     * @param keyLength length of all keys, in bytes; 0 for keys of any length
-     * @param rolloverSizeBytes chunk size in long-term storage; 0 for the store's default
+     * @param sortedDeprecated ignored
+     * @param keyLength the fixed key length in bytes, or 0 for variable-length keys
+     * @param rolloverSizeBytes the chunk size in long-term storage, or 0 for the default
      */
     record CreateTableSegment(
             long requestId,
@@ -44,7 +44,7 @@ public sealed interface TableRequest extends Request {
         }
     }
 
-    /** The versions of the keys have no meaning here. */
+    /** Looks up keys. Key versions in the request are ignored. */
     record ReadTable(long requestId, String segment, String delegationToken, List<TableKey> keys)
             implements TableRequest {
         public ReadTable {
@@ -65,24 +65,24 @@ public sealed interface TableRequest extends Request {
             implements TableRequest {}
 
     /**
-     * Where an iteration goes on.
+     * The position and bounds of an iteration.
      *
-     * @param continuationToken from the previous page; empty at the start and for keys of fixed length
-     * @param fromKey first key, inclusive; empty if open
-     * @param toKey last key, inclusive; empty if open
+     * @param continuationToken the token from the previous page; empty for the first page and for fixed-length keys
+     * @param fromKey the first key, inclusive; empty if unbounded
+     * @param toKey the last key, inclusive; empty if unbounded
      */
     record IteratorArgs(ByteBuf continuationToken, ByteBuf fromKey, ByteBuf toKey) {}
 
     /**
-     * A key, with its version or the condition on it.
+     * A key with its actual or expected version.
      *
-     * @param version at least 0, or one of the constants
+     * @param version a non-negative version, {@link #NO_VERSION} or {@link #NOT_EXISTS}
      */
     record TableKey(ByteBuf data, long version) {
-        /** In a request: no condition. */
+        /** Makes a request unconditional. */
         public static final long NO_VERSION = Long.MIN_VALUE;
 
-        /** In a request: the key must not exist. In a reply: it does not. */
+        /** In a request, requires the key to be absent. In a reply, indicates that the key is absent. */
         public static final long NOT_EXISTS = -1;
     }
 

@@ -4,8 +4,8 @@ package io.headrace.codecs.wire;
 import io.netty.buffer.ByteBuf;
 
 /**
- * A command of the segment-store protocol. Commands are immutable; those that carry bytes hold slices of the buffer that
- * they were read from, not copies, and do not retain it.
+ * A segment store protocol command. Commands are immutable. Byte fields are unretained slices of the buffer from which
+ * the command was decoded.
  */
 public sealed interface WireCommand
         permits WireCommand.Hello,
@@ -17,29 +17,29 @@ public sealed interface WireCommand
                 Reply {
 
     /**
-     * Both sides say which versions of the protocol they speak. Encodings do not depend on it.
+     * Sent by both peers to announce their supported protocol versions. The encoding does not depend on the version.
      *
-     * @param highVersion the newest
-     * @param lowVersion the oldest
+     * @param highVersion the highest supported version
+     * @param lowVersion the lowest supported version
      */
     record Hello(int highVersion, int lowVersion) implements WireCommand {
         /** The versions that this package implements. */
         public static final Hello CURRENT = new Hello(16, 5);
 
-        /** Whether the two sides have a version in common. */
+        /** Returns whether this version range overlaps {@link #CURRENT}. */
         public boolean isCompatible() {
             return lowVersion <= CURRENT.highVersion && highVersion >= CURRENT.lowVersion;
         }
     }
 
-    /** Keeps a connection from timing out; is to be answered by another. */
+    /** Prevents an idle connection from timing out. The receiver responds with another keep-alive. */
     record KeepAlive() implements WireCommand {
         public static final KeepAlive INSTANCE = new KeepAlive();
     }
 
-    /** Filler without meaning, of {@code length} bytes. */
+    /** Padding of {@code length} bytes, which the receiver ignores. */
     record Padding(int length) implements WireCommand {}
 
-    /** The last bytes of an append block; makes sense only inside of one. */
+    /** The incomplete event at the end of an append block. Valid only inside a block. */
     record PartialEvent(ByteBuf data) implements WireCommand {}
 }

@@ -3,27 +3,27 @@ package io.headrace.codecs.wire;
 
 import io.netty.buffer.ByteBuf;
 
-/** Turns the payload of a frame into its command. */
+/** Decodes frame payloads into commands. */
 public final class WireDecoder {
     private WireDecoder() {}
 
     /**
-     * Reads a command. Bytes behind the fields that are known are ignored, and so are trailing fields that are missing
-     * but optional; both is how the protocol grows.
+     * Decodes a command. To allow protocol evolution, unknown trailing bytes are ignored and optional trailing fields
+     * may be missing.
      *
-     * @param type the type code of the frame's header
-     * @param payload the whole payload; its reader index moves. The command may hold slices of it, which are not
-     *     retained: it is valid as long as the payload is
-     * @throws WireFormatException if there is no such command or the payload is not one
+     * @param type the type code from the frame header
+     * @param payload the complete payload; its reader index is advanced. The command may hold unretained slices, so it
+     *     is valid only as long as the payload
+     * @throws WireFormatException if the type is unknown or the payload is malformed
      */
     public static WireCommand decode(int type, ByteBuf payload) {
         return Codecs.byCode(type).read(new FieldReader(payload));
     }
 
     /**
-     * The class of the commands with this type code.
+     * Returns the command class for a type code.
      *
-     * @throws WireFormatException if there is none
+     * @throws WireFormatException if the type is unknown
      */
     public static Class<? extends WireCommand> typeOf(int type) {
         return Codecs.byCode(type).type();

@@ -6,31 +6,31 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.CompositeByteBuf;
 
 /**
- * Turns commands into frames, header included. All fields are written, optional ones too. The indexes of the buffers
- * that a command holds stay where they are, so that a command can be written several times.
+ * Encodes commands as frames, including the header and all optional fields. The indexes of a command's buffers are not
+ * modified, so a command can be encoded more than once.
  *
- * <p>A command that cannot be a frame (a string above 65,535 encoded bytes, more than {@link FrameHeader#MAX_FRAME}
- * bytes in all) is a mistake of the caller: {@link IllegalArgumentException}, before anything is written or allocated.
+ * <p>If a string exceeds 65,535 encoded bytes or the frame exceeds {@link FrameHeader#MAX_FRAME} bytes, the methods
+ * throw {@link IllegalArgumentException} before writing or allocating anything.
  */
 public final class WireEncoder {
-    /** Payloads below this many bytes are copied in any case: that is cheaper than sending three buffers. */
+    /** Smaller payloads are always copied, which is cheaper than sending three buffers. */
     private static final int MIN_SHARED_BYTES = 4096;
 
     private WireEncoder() {}
 
-    /** Size of the command's frame, in bytes, header included. */
+    /** Returns the command's frame size in bytes, including the header. */
     public static int sizeOf(WireCommand command) {
         return measure(command).frameSize();
     }
 
-    /** Writes the command at the writer index of {@code out}, which grows as needed. Copies what the command holds. */
+    /** Encodes the command at the writer index of {@code out}, expanding the buffer as needed. Copies the payload. */
     public static void encode(WireCommand command, ByteBuf out) {
         int size = sizeOf(command);
         out.ensureWritable(size);
         write(command, size, new FieldWriter.Copy(out, false));
     }
 
-    /** The command in a buffer of its own, of exactly its size. Copies what the command holds. */
+    /** Encodes the command into a new buffer of the exact size. Copies the payload. */
     public static ByteBuf encode(WireCommand command, ByteBufAllocator allocator) {
         int size = sizeOf(command);
         ByteBuf out = allocator.buffer(size, size);
@@ -39,11 +39,11 @@ public final class WireEncoder {
     }
 
     /**
-     * The command in a buffer that contains the command's payload itself rather than a copy of it, unless it is small.
-     * Meant for {@link SegmentReply.SegmentRead} and the parts of an append.
+     * Encodes the command without copying its payload, unless the payload is small. Intended for
+     * {@link SegmentReply.SegmentRead} and append commands.
      *
-     * @return releasing it also releases one reference to the command's payload, which the caller gives away with this
-     *     call; only if the call fails the reference stays with the caller
+     * @return the frame, which takes over one reference to the payload and releases it no later than its own release;
+     *     if this method throws, the caller keeps the reference
      */
     public static ByteBuf encodeSharing(WireCommand command, ByteBufAllocator allocator) {
         FieldWriter.Measure measure = measure(command);

@@ -1,11 +1,14 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.codecs.wire;
 
-/** A peer sent what the protocol does not allow. The connection has to be closed; the message says why. */
+/** Thrown when a peer violates the protocol. The connection must be closed. */
 public final class WireFormatException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** Made without a stack trace: a hostile peer can cause as many as it likes, and the message tells all. */
+    /**
+     * Creates an exception without a stack trace, because a hostile peer can trigger any number of them and the message
+     * is sufficient.
+     */
     public WireFormatException(String message) {
         super(message, null, false, false);
     }

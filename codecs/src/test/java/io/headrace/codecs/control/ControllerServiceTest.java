@@ -7,7 +7,7 @@ import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
 import org.junit.jupiter.api.Test;
 
-/** What clients find on the wire is what their own copy of the interface says. */
+/** Verifies that the service definition is wire-compatible with the one used by Pravega clients. */
 class ControllerServiceTest {
     private static final FileDescriptor FILE = StreamConfig.getDescriptor().getFile();
 
@@ -23,8 +23,7 @@ class ControllerServiceTest {
 
     @Test
     void numbersItsFieldsAsClientsDo() {
-        // A request and its bytes, written down by hand: field 1 {1: "s", 2: "t", 3: WRITE}, field 2 {1: 2, 2: 10, 3:
-        // 2, 4: 1}.
+        // Expected bytes, encoded by hand: field 1 {1: "s", 2: "t", 3: WRITE}, field 2 {1: 2, 2: 10, 3: 2, 4: 1}.
         StreamConfig config = StreamConfig.newBuilder()
                 .setStreamInfo(StreamInfo.newBuilder()
                         .setScope("s")

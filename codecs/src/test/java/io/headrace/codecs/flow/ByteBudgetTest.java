@@ -123,7 +123,9 @@ final class ByteBudgetTest {
             budget.reserve(50);
             assertThat(List.of(child.inFlight(), budget.inFlight(), child.available()))
                     .containsExactly(30L, 80L, 20L);
-            assertThat(child.tryReserve(25)).as("the parent refuses").isFalse();
+            assertThat(child.tryReserve(25))
+                    .as("reservation exceeding the parent limit")
+                    .isFalse();
             assertThat(child.tryReserve(20)).isTrue();
             assertThat(child.isFull()).isFalse();
             child.release(50);
@@ -141,7 +143,7 @@ final class ByteBudgetTest {
         request(budget, 40, "c");
         child.reserve(20, last);
         assertThat(granted).containsExactly("a", "c");
-        // Now both fit into the child, and wait for the parent.
+        // Both requests now fit in the child and queue in the parent.
         child.release(60);
         assertThat(granted).containsExactly("a", "c", "b", "last");
         request(budget, 40, "d");

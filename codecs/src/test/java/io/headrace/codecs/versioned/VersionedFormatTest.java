@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The bytes are those of the published client. */
+/** Verifies the encoding against bytes produced by the Pravega client. */
 final class VersionedFormatTest {
 
     @ParameterizedTest

@@ -34,7 +34,7 @@ class AppendStreamTest {
         assertThat(stream.accept(new SetupAppend(10, A, "s/a", ""))).isNull();
     }
 
-    /** An event can be cut anywhere; what comes out is always the same. */
+    /** The assembled append must not depend on where an event is split. */
     @Test
     void joinsABlockThatWasCutAnywhere() {
         ByteBuf data = Unpooled.buffer();
@@ -141,9 +141,9 @@ class AppendStreamTest {
     void refusesEventNumbersThatGoBack() {
         accept(new AppendBlockEnd(A, 0, NOTHING, 1, 5, 10));
         accept(new AppendBlockEnd(A, 0, NOTHING, 1, 5, 10));
-        refuses(new AppendBlockEnd(A, 0, NOTHING, 1, 4, 10), "went back");
-        refuses(new ConditionalAppend(A, 4, 0, NOTHING, 1), "went back");
-        refuses(new ConditionalBlockEnd(A, -1, 0, NOTHING, 1), "went back");
+        refuses(new AppendBlockEnd(A, 0, NOTHING, 1, 4, 10), "decreased from");
+        refuses(new ConditionalAppend(A, 4, 0, NOTHING, 1), "decreased from");
+        refuses(new ConditionalBlockEnd(A, -1, 0, NOTHING, 1), "decreased from");
     }
 
     @ParameterizedTest
@@ -160,30 +160,30 @@ class AppendStreamTest {
         refuses(new SetupAppend(10, A, "s/a", ""), "is open");
         refuses(new ConditionalAppend(A, 1, 0, NOTHING, 1), "is open");
         refuses(new ConditionalBlockEnd(A, 1, 0, NOTHING, 1), "is open");
-        refuses(new AppendBlockEnd(B, 0, NOTHING, 1, 1, 20), "ends the block of writer");
+        refuses(new AppendBlockEnd(B, 0, NOTHING, 1, 1, 20), "does not match the open block of writer");
     }
 
     @ParameterizedTest
     @ValueSource(ints = {-1, 4, Integer.MAX_VALUE, Integer.MIN_VALUE})
     void refusesImpossibleSizes(int whole) {
         stream.accept(new AppendBlock(A, text("abc")));
-        refuses(new AppendBlockEnd(A, whole, NOTHING, 1, 1, 1), "whole events");
+        refuses(new AppendBlockEnd(A, whole, NOTHING, 1, 1, 1), "sizeOfWholeEvents");
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "00", // no header
+                "00", // incomplete header
                 "fffffffe000000",
-                "fffffffe00000001", // longer than what is left
+                "fffffffe00000001", // length exceeds the remaining bytes
                 "fffffffe7fffffff",
                 "fffffffeffffffff",
-                "fffffffe0000000000", // shorter
+                "fffffffe0000000000", // length is less than the remaining bytes
                 "ffffffff00000000ff",
                 "ffffffff00000001",
                 "0000000000000000", // an event
-                "0000006400000000", // a command that must not be here
-                "7fffffff00000000", // none at all
+                "0000006400000000", // command not allowed in a block
+                "7fffffff00000000", // unknown command type
             })
     void refusesStrangeTails(String tail) {
         stream.accept(new AppendBlock(A, Vectors.hex("61" + tail)));

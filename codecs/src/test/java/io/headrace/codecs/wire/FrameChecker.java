@@ -9,13 +9,13 @@ import java.lang.management.ManagementFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Feeds bytes to a decoder and insists that it either reads them or throws a {@link WireFormatException}, allocates in
- * proportion to them, and leaves their reference count alone.
+ * Asserts that a decoder either succeeds or throws {@link WireFormatException}, allocates in proportion to its input,
+ * and does not change the input's reference count.
  */
 final class FrameChecker {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-    /** Objects are larger than what they were read from, small strings most of all. */
+    /** Decoded objects, especially short strings, are larger than their encoding. */
     private static final int MAX_BYTES_PER_BYTE = 40;
 
     private static final long ALWAYS_ALLOWED = 64 << 10;
@@ -34,12 +34,12 @@ final class FrameChecker {
         this.decoder = decoder;
     }
 
-    /** How many inputs were read. */
+    /** Returns the number of inputs decoded successfully. */
     int accepted() {
         return accepted;
     }
 
-    /** How many inputs led to a {@link WireFormatException}. */
+    /** Returns the number of inputs that caused a {@link WireFormatException}. */
     int refused() {
         return refused;
     }
@@ -47,12 +47,12 @@ final class FrameChecker {
     void check(int type, byte[] bytes) {
         long limit = ALWAYS_ALLOWED + (long) MAX_BYTES_PER_BYTE * bytes.length;
         long allocated = decode(type, bytes);
-        // The first time that code runs, the machine itself allocates.
+        // Retry, because the JVM itself allocates when code runs for the first time.
         for (int i = 0; i < 2 && allocated > limit; i++) {
             allocated = decode(type, bytes);
         }
         if (allocated > limit) {
-            throw failure("allocates " + allocated + " bytes for " + bytes.length, type, bytes, null);
+            throw failure("allocates " + allocated + " bytes for " + bytes.length + " input bytes", type, bytes, null);
         }
     }
 

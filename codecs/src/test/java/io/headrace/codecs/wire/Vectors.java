@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
-/** The recorded frames of {@code wire-vectors.json}, and the means to take frames apart. */
+/** Loads the recorded frames from {@code wire-vectors.json} and provides frame parsing helpers. */
 final class Vectors {
     private Vectors() {}
 
@@ -26,17 +26,17 @@ final class Vectors {
         }
     }
 
-    /** Recorded frames of single commands. */
+    /** Returns the single-command vectors. */
     static Stream<JsonNode> commands() {
         return all().filter(v -> v.get("type").isInt() && !v.path("notAFrame").asBoolean());
     }
 
-    /** Recorded byte streams of clients that append. */
+    /** Returns the recorded client append sequences. */
     static Stream<JsonNode> sequences() {
         return all().filter(v -> "sequence".equals(v.get("type").asText()));
     }
 
-    /** All frames there are, also those inside of sequences. */
+    /** Returns all frames, including those in sequences. */
     static List<byte[]> frames() {
         return all().filter(v -> !v.path("notAFrame").asBoolean())
                 .flatMap(v -> split(hex(v.get("hex").asText())).stream())
@@ -48,7 +48,7 @@ final class Vectors {
         return Unpooled.wrappedBuffer(ByteBufUtil.decodeHexDump(hex));
     }
 
-    /** Cuts bytes into frames. */
+    /** Splits a buffer into frames. */
     static List<ByteBuf> split(ByteBuf bytes) {
         Stream.Builder<ByteBuf> frames = Stream.builder();
         while (bytes.isReadable()) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Whatever bytes arrive, they are a command or a {@link WireFormatException}. */
+/** Verifies that arbitrary input yields either a command or a {@link WireFormatException}. */
 class WireFuzzTest {
     private static final int INPUTS = 100_000;
     private static final int[] NASTY = {
@@ -32,7 +32,7 @@ class WireFuzzTest {
             byte[] frame = mutate(FRAMES.get(random.nextInt(FRAMES.size())), random);
             checker.check(type(frame, random), Arrays.copyOfRange(frame, FrameHeader.BYTES, frame.length));
         }
-        // Neither may dominate, or the other was not tested.
+        // Both outcomes must be frequent enough to be exercised.
         assertThat(checker.accepted()).isGreaterThan(INPUTS / 20);
         assertThat(checker.refused()).isGreaterThan(INPUTS / 20);
     }
@@ -86,7 +86,7 @@ class WireFuzzTest {
         assertThat(checker.accepted()).isGreaterThan(FRAMES.size());
     }
 
-    /** The checks above are worth nothing if the checker would not notice. */
+    /** The other tests are meaningful only if the checker detects violations. */
     @Test
     void wouldNoticeWhatMustNotHappen() {
         byte[] bytes = {1, 2, 3};
@@ -104,17 +104,17 @@ class WireFuzzTest {
         assertThat(hoard).isNotEmpty();
     }
 
-    /** What was read can be written, and is then read as the same. */
+    /** Verifies that a decoded command survives an encode and decode round trip. */
     private static void readTwice(int type, ByteBuf payload) {
         WireCommand command = WireDecoder.decode(type, payload);
         ByteBuf out = Unpooled.buffer(64);
         WireEncoder.encode(command, out);
         if (!command.equals(Vectors.decode(out))) {
-            throw new IllegalStateException(command + " is written as another command");
+            throw new IllegalStateException(command + " changed during the round trip");
         }
     }
 
-    /** A connection that starts again after each mistake. */
+    /** Simulates a connection that is reopened after each protocol error. */
     private static final class Session {
         private AppendStream stream = new AppendStream();
         private int appends;
@@ -138,7 +138,7 @@ class WireFuzzTest {
                 : Unpooled.wrappedBuffer(frame).readInt();
     }
 
-    /** A frame with its header intact and its payload changed in one of several ways. */
+    /** Returns a copy of the frame with an intact header and a randomly mutated payload. */
     private static byte[] mutate(byte[] original, SplittableRandom random) {
         byte[] frame = original.clone();
         int length = frame.length - FrameHeader.BYTES;

@@ -24,11 +24,11 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** What is read and written is, byte for byte, what an original client and server exchange. */
+/** Verifies byte-for-byte compatibility with frames exchanged by the Pravega client and server. */
 class WireVectorsTest {
     private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
-    /** Where a vector names a field in another way than we do. */
+    /** Maps field names in the vectors to record component names where they differ. */
     private static final Map<String, String> OTHER_NAMES =
             Map.of("segmentName", "segment", "targetSegmentId", "target", "sourceSegmentIds", "sources");
 
@@ -72,7 +72,7 @@ class WireVectorsTest {
                 }));
     }
 
-    /** So that no command is without a vector. */
+    /** Every command must have at least one vector. */
     @Test
     void coversEveryCommand() {
         int codes = (int) IntStream.rangeClosed(-128, 127)
@@ -103,7 +103,7 @@ class WireVectorsTest {
         return renamed;
     }
 
-    /** A command, or a record inside of one, as the vectors write it. */
+    /** Converts a command or nested record to the JSON form used by the vectors. */
     private static ObjectNode fields(Object object) {
         ObjectNode node = JSON.objectNode();
         for (RecordComponent component : object.getClass().getRecordComponents()) {
