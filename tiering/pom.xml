@@ -28,7 +28,7 @@
           </systemPropertyVariables>
         </configuration>
       </plugin>
-      <!-- The contract of a storage and a storage that fails, for tests of other modules. -->
+      <!-- The storage contract tests and a fault-injecting storage, for other modules' tests. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

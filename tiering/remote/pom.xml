@@ -10,7 +10,7 @@
   </parent>
   <artifactId>headrace-tiering-remote</artifactId>
   <name>Headrace Tiering, remote</name>
-  <description>Chunks in HDFS and S3. Nothing needs it to compile: servers find it on their class path.</description>
+  <description>HDFS and S3 chunk storage. A runtime-only dependency that servers discover on the class path.</description>
 
   <dependencies>
     <dependency>
@@ -38,7 +38,7 @@
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>netty-nio-client</artifactId>
     </dependency>
-    <!-- Credentials of a role that is assumed with a token, as in Kubernetes: part of the default chain if it is there. -->
+    <!-- Adds web identity credentials, as used in Kubernetes, to the default provider chain. -->
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>sts</artifactId>
@@ -50,7 +50,7 @@
       <scope>runtime</scope>
     </dependency>
 
-    <!-- A name node and a data node in the JVM of the test. -->
+    <!-- An in-process NameNode and DataNode for tests. -->
     <dependency>
       <groupId>org.apache.hadoop</groupId>
       <artifactId>hadoop-client-minicluster</artifactId>
@@ -64,7 +64,7 @@
       <scope>test</scope>
     </dependency>
 
-    <!-- A server of S3 in the JVM of the test, and what it needs to serve a directory. -->
+    <!-- An in-process S3 server for tests, with its file system backend. -->
     <dependency>
       <groupId>org.gaul</groupId>
       <artifactId>s3proxy</artifactId>
@@ -95,7 +95,7 @@
       <scope>test</scope>
     </dependency>
 
-    <!-- Partitions over these storages. -->
+    <!-- For testing partitions on these storage backends. -->
     <dependency>
       <groupId>io.headrace</groupId>
       <artifactId>headrace-engine</artifactId>
@@ -108,7 +108,7 @@
     </dependency>
   </dependencies>
 
-  <!-- The jars of other modules' tests are not there when tests are not even compiled, as in the first start of the launcher. -->
+  <!-- Test jars do not exist when test compilation is skipped, as in the launcher's build. -->
   <profiles>
     <profile>
       <id>tests</id>

@@ -5,7 +5,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{0} %msg%n</pattern>
     </encoder>
   </appender>
-  <!-- Tests kill writers, fill storages and cut requests short. -->
+  <!-- Suppress expected errors: tests kill writers, fill up storage and abort requests. -->
   <logger name="io.headrace.tiering.worker.Operation" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="STDERR"/>

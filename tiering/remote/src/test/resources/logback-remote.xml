@@ -5,7 +5,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{0} %msg%n</pattern>
     </encoder>
   </appender>
-  <!-- Tests kill writers, fill storages and cut requests short; the servers and clients complain of each. -->
+  <!-- Suppress expected errors: tests kill writers, fill up storage and abort requests. -->
   <logger name="org.apache.hadoop" level="OFF"/>
   <logger name="org.gaul" level="OFF"/>
   <logger name="io.netty.channel" level="OFF"/>

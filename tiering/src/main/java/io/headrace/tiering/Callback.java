@@ -4,8 +4,8 @@ package io.headrace.tiering;
 import java.util.function.Consumer;
 
 /**
- * Receives the answer of a storage operation. Exactly one of the two methods is called, once, on the executor that was given
- * with the operation.
+ * Receives the result of a storage operation. Exactly one of the two methods is called, once, on the executor passed to
+ * the operation.
  */
 public interface Callback<T> {
 

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering;
 
-/** Runs callbacks: the event loop of the caller. It must run tasks one after the other, in the order they were given. */
+/** Runs callbacks on the caller's event loop. Tasks must run sequentially, in submission order. */
 @FunctionalInterface
 public interface CallbackExecutor {
 

@@ -2,8 +2,8 @@
 package io.headrace.tiering;
 
 /**
- * A chunk that was found in a listing.
+ * An entry in a chunk listing.
  *
- * @param length in bytes; can be less than what has been acknowledged if the chunk is not sealed
+ * @param length the length in bytes; may be less than the acknowledged length if the chunk is not sealed
  */
 public record ChunkInfo(String chunk, long length) {}

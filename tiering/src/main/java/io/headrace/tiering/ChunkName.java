@@ -8,19 +8,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The checked name of a chunk: 1 to {@value #MAX_SEGMENTS} segments, separated by {@code /}. A segment may contain any
- * character. Storages know it escaped: each byte of its UTF-8 form that is not a letter, a digit, {@code -}, {@code _} or
- * {@code .}, and a {@code .} at its beginning, is written as {@code %} and two upper-case hexadecimal digits. An escaped
- * segment has at most {@value #MAX_SEGMENT_LENGTH} characters, the whole escaped name at most {@value #MAX_LENGTH}.
+ * A validated chunk name: 1 to {@value #MAX_SEGMENTS} path segments, separated by {@code /}. A segment may contain any
+ * character and is stored percent-encoded: a leading {@code .}, and each UTF-8 byte other than a letter, a digit,
+ * {@code -}, {@code _} or {@code .}, is written as {@code %} and two upper-case hexadecimal digits. After escaping, a
+ * segment is limited to {@value #MAX_SEGMENT_LENGTH} characters and the full name to {@value #MAX_LENGTH}.
  *
- * <p>No escaped name of a chunk starts with {@code .}. Names should not differ in case only: some file systems do not tell
- * them apart.
+ * <p>An escaped chunk name never starts with {@code .}. Avoid names that differ only in case, because some file systems
+ * are case-insensitive.
  *
- * @param name as the caller knows it
- * @param segments as the storage knows them, escaped
+ * @param name the unescaped name
+ * @param segments the escaped path segments
  */
 public record ChunkName(String name, List<String> segments) {
-    /** Ends the names of chunks that are stored with checksums; see {@link ChunkStorage}. */
+    /** Name suffix of checksummed chunks; see {@link ChunkStorage}. */
     public static final String CHECKSUM_SUFFIX = ".rec";
 
     public static final int MAX_SEGMENTS = 16;
@@ -35,45 +35,45 @@ public record ChunkName(String name, List<String> segments) {
     }
 
     /**
-     * Checks a name.
+     * Validates and escapes a name.
      *
-     * @throws StorageException BAD_REQUEST if this is not one
+     * @throws StorageException BAD_REQUEST if the name is invalid
      */
     public static ChunkName of(String name) {
         return new ChunkName(name, escaped("chunk name", name));
     }
 
     /**
-     * Checks a prefix to list, and returns its escaped segments.
+     * Validates a listing prefix and returns its escaped segments.
      *
-     * @throws StorageException BAD_REQUEST if the prefix is neither empty nor ends with {@code /}
+     * @throws StorageException BAD_REQUEST if a non-empty prefix does not end with {@code /}
      */
     public static List<String> ofPrefix(String prefix) {
         if (prefix.isEmpty()) {
             return List.of();
         }
         if (!prefix.endsWith("/")) {
-            throw bad("prefix", prefix, "it must be empty or end with /");
+            throw bad("prefix", prefix, "must be empty or end with /");
         }
         return escaped("prefix", prefix.substring(0, prefix.length() - 1));
     }
 
-    /** The name, as the storage knows it: escaped segments, separated by {@code /}. */
+    /** Returns the storage path: the escaped segments, separated by {@code /}. */
     public String path() {
         return String.join("/", segments);
     }
 
-    /** The escaped segments but the last. */
+    /** Returns all escaped segments except the last. */
     public List<String> directory() {
         return segments.subList(0, segments.size() - 1);
     }
 
-    /** Whether the chunk is stored with checksums. */
+    /** Returns whether the chunk is stored with checksums. */
     public boolean hasChecksums() {
         return name.endsWith(CHECKSUM_SUFFIX);
     }
 
-    /** The last escaped segment. */
+    /** Returns the last escaped segment. */
     public String last() {
         return segments.get(segments.size() - 1);
     }
@@ -81,7 +81,8 @@ public record ChunkName(String name, List<String> segments) {
     /**
      * Decodes an escaped segment.
      *
-     * @return empty if this class does not escape segments like that: the file or object is no chunk
+     * @return the segment, or an empty string if the encoding is not canonical, which means that the file or object is
+     *     not a chunk
      */
     public static String unescape(String escaped) {
         byte[] bytes = new byte[escaped.length()];
@@ -105,20 +106,21 @@ public record ChunkName(String name, List<String> segments) {
         int length = -1;
         for (String segment : name.split("/", -1)) {
             if (segment.isEmpty()) {
-                throw bad(what, name, "it has an empty segment");
+                throw bad(what, name, "path segments must not be empty");
             }
             String escaped = escape(utf8(what, name, segment));
             if (escaped.length() > MAX_SEGMENT_LENGTH) {
-                throw bad(what, name, "a segment has more than " + MAX_SEGMENT_LENGTH + " characters when escaped");
+                throw bad(
+                        what, name, "path segments must be at most " + MAX_SEGMENT_LENGTH + " characters when escaped");
             }
             segments.add(escaped);
             length += 1 + escaped.length();
         }
         if (segments.size() > MAX_SEGMENTS) {
-            throw bad(what, name, "it has more than " + MAX_SEGMENTS + " segments");
+            throw bad(what, name, "must have at most " + MAX_SEGMENTS + " path segments");
         }
         if (length > MAX_LENGTH) {
-            throw bad(what, name, "it has more than " + MAX_LENGTH + " characters when escaped");
+            throw bad(what, name, "must be at most " + MAX_LENGTH + " characters when escaped");
         }
         return segments;
     }
@@ -130,7 +132,7 @@ public record ChunkName(String name, List<String> segments) {
             bytes.get(utf8);
             return utf8;
         } catch (CharacterCodingException e) {
-            throw bad(what, name, "it has half a surrogate pair");
+            throw bad(what, name, "must not contain unpaired surrogates");
         }
     }
 
@@ -148,8 +150,6 @@ public record ChunkName(String name, List<String> segments) {
     }
 
     private static StorageException bad(String what, String name, String why) {
-        return new StorageException(
-                StorageException.Kind.BAD_REQUEST,
-                "\"" + name + "\" is not a valid " + what + ": " + why + "; use another name");
+        return new StorageException(StorageException.Kind.BAD_REQUEST, "invalid " + what + " \"" + name + "\": " + why);
     }
 }

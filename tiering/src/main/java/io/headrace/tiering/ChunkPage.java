@@ -5,10 +5,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of a listing.
+ * One page of a chunk listing.
  *
- * @param chunks in an order of the storage's own, the same for each listing
- * @param next where the next page begins, or null if this was the last one
+ * @param chunks the chunks, in a stable, backend-specific order
+ * @param next the cursor for the next page, or null if this is the last page
  */
 public record ChunkPage(List<ChunkInfo> chunks, @Nullable String next) {
     public ChunkPage {

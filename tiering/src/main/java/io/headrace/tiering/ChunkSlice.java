@@ -2,9 +2,9 @@
 package io.headrace.tiering;
 
 /**
- * The first bytes of a chunk.
+ * A prefix of a chunk.
  *
- * @param length how many of its bytes count, at least 0. A chunk can be longer than what its owner has recorded, if the
- *     owner died between writing and recording
+ * @param length the number of valid bytes, at least 0. A chunk can be longer than its recorded length if the owner
+ *     crashed between writing the data and recording it
  */
 public record ChunkSlice(String chunk, long length) {}

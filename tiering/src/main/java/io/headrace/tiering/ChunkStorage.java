@@ -6,104 +6,108 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Long-term storage. It holds chunks: sequences of bytes that are created once, by one writer, and never change after
- * they are sealed. A chunk's name carries the epoch of the partition that makes it, so that no two owners ever write to
- * the same chunk; all that a storage guarantees between processes is that a name is created once.
+ * Long-term storage for chunks: byte sequences that are created once, by one writer, and are immutable once sealed. A
+ * chunk name includes the epoch of the creating partition, so two owners never write to the same chunk. The only
+ * cross-process guarantee is exclusive creation.
  *
- * <p>A storage knows nothing of what chunks mean. In particular, bytes beyond the length that a chunk's owner has recorded
- * elsewhere do not count, and a chunk that nobody has recorded is garbage.
+ * <p>Chunk contents are opaque to the storage. Bytes beyond the length recorded by a chunk's owner are not valid, and
+ * an unreferenced chunk is garbage.
  *
- * <p>All methods can be called from any thread and never block. If the storage fails or a name is wrong, they do not throw
- * but tell the callback, which is called exactly once, on the executor given. Each operation has a deadline, after which it
- * fails with UNAVAILABLE. Buffers passed in belong to the storage, whatever happens; buffers passed out belong to the
- * receiver.
+ * <p>All methods are thread-safe and non-blocking. Storage errors and invalid names are reported to the callback
+ * instead of being thrown. The callback is invoked exactly once, on the given executor. Each operation has a deadline,
+ * after which it fails with UNAVAILABLE. The storage takes ownership of buffers passed to it, even on failure;
+ * callbacks own the buffers they receive.
  *
- * <p>A chunk whose name ends with {@link ChunkName#CHECKSUM_SUFFIX} is stored with checksums. Every read verifies them, and fails
- * with CORRUPT for bytes that are damaged or absent. {@link #length}, {@link #seal} and {@link #list} report its stored size, which
- * includes the checksums. A merge of such chunks verifies and copies them and never consumes them; when repeated, it may fail with
- * ALREADY_EXISTS.
+ * <p>A chunk whose name ends with {@link ChunkName#CHECKSUM_SUFFIX} is stored with checksums. Every read verifies them,
+ * and fails with CORRUPT if bytes are corrupt or missing. {@link #length}, {@link #seal} and {@link #list} report the
+ * stored size, which includes the checksums. Merging such chunks verifies and copies the sources and never consumes
+ * them; a retried merge may fail with ALREADY_EXISTS.
  *
- * <p>Names are described in {@link ChunkName}. The name of a chunk cannot be a directory of another one: if there is a chunk
- * {@code a/b}, there can be none called {@code a/b/c}.
+ * <p>See {@link ChunkName} for the naming rules. A name cannot be both a chunk and a directory: {@code a/b} and
+ * {@code a/b/c} cannot coexist.
  */
 public interface ChunkStorage extends AutoCloseable {
 
     StorageTraits traits();
 
     /**
-     * The identity of this storage: a UUID, generated when it is first asked for and kept beside the chunks. Callers that
-     * keep names of chunks should keep it, too, and compare: an empty directory where a file system is not mounted, and a
-     * wrong bucket, look like a storage from which everything was deleted.
+     * Retrieves the storage identity, a UUID that is generated on first use and stored with the chunks. Callers that
+     * persist chunk names should also persist and verify the identity, because an unmounted file system or a wrong
+     * bucket looks as if all chunks had been deleted.
      */
     void identity(CallbackExecutor executor, Callback<String> identity);
 
     /**
-     * Creates a chunk with all its bytes and seals it. The chunk appears whole or not at all, and is durable when this is
-     * acknowledged. After UNAVAILABLE it may have appeared, or may yet appear: use another name.
+     * Atomically creates a sealed chunk with the given contents. The chunk is durable once acknowledged. After
+     * UNAVAILABLE the chunk may exist or appear later, so retry with a different name.
      *
-     * @param put fails with ALREADY_EXISTS if there is a chunk of that name
+     * @param put fails with ALREADY_EXISTS if the chunk already exists
      */
     void put(String chunk, ByteBuf bytes, CallbackExecutor executor, Callback<Done> put);
 
     /**
-     * Creates an empty chunk to write to. After UNAVAILABLE it may have been created: use another name.
+     * Creates an empty chunk and opens it for writing. After UNAVAILABLE the chunk may exist, so retry with a different
+     * name.
      *
-     * @param executor also for the writer
-     * @param created fails with ALREADY_EXISTS if there is a chunk of that name. If several callers create the same chunk at
-     *     the same time, at most one succeeds; where {@link StorageTraits#readableBeforeSeal} is false, the others may learn
-     *     it when they seal
+     * @param executor runs this callback and the writer's callbacks
+     * @param created fails with ALREADY_EXISTS if the chunk already exists. If several callers create the same chunk
+     *     concurrently, at most one succeeds; if {@link StorageTraits#readableBeforeSeal} is false, the others may not
+     *     fail until they seal
      */
     void create(String chunk, CallbackExecutor executor, Callback<ChunkWriter> created);
 
     /**
-     * Reads a part of a chunk.
+     * Reads a range of a chunk.
      *
-     * @param into the buffer to fill: all its writable bytes, at least one
-     * @param read receives {@code into}, filled. Fails with INVALID_OFFSET if the chunk ends before that
+     * @param into the destination; its writable bytes, at least one, determine the read length
+     * @param read receives the filled buffer, or fails with INVALID_OFFSET if the range extends past the end of the
+     *     chunk
      */
     void read(String chunk, long offset, ByteBuf into, CallbackExecutor executor, Callback<ByteBuf> read);
 
-    /** Length of a chunk in bytes: at least what has been acknowledged to its writer, if it can be read yet. */
+    /**
+     * Retrieves the chunk length in bytes. Once the chunk is readable, this is at least the length acknowledged to its
+     * writer.
+     */
     void length(String chunk, CallbackExecutor executor, Callback<Long> length);
 
     /**
-     * Ends a chunk whose writer is gone, so that it can be merged. Sealing twice does no harm.
+     * Seals a chunk abandoned by its writer, so that it can be merged. Idempotent.
      *
-     * @param sealed receives the length, which can be more than what was acknowledged to the writer
+     * @param sealed receives the length, which may exceed the length acknowledged to the writer
      */
     void seal(String chunk, CallbackExecutor executor, Callback<Long> sealed);
 
     /**
-     * Deletes a chunk, sealed or not, and unfinished data that its writer has left behind. Succeeds if there is none, so
-     * that it can be repeated.
+     * Deletes a sealed or unsealed chunk, including incomplete data left by its writer. Succeeds if the chunk does not
+     * exist, so it is safe to retry.
      */
     void delete(String chunk, CallbackExecutor executor, Callback<Done> deleted);
 
     /**
-     * Lists chunks. A chunk that exists from the first page to the last is listed once.
+     * Lists one page of chunks. A chunk that exists throughout the listing appears exactly once.
      *
-     * @param prefix empty, or whole segments of names with a {@code /} at the end: {@code a/b/}
-     * @param from null, then {@link ChunkPage#next} of the page before
-     * @param limit of chunks in the page, 1 to 1,000
+     * @param prefix empty, or complete path segments with a trailing {@code /}, such as {@code a/b/}
+     * @param from null for the first page, otherwise {@link ChunkPage#next} of the previous page
+     * @param limit the maximum page size, from 1 to 1,000
      */
     void list(String prefix, @Nullable String from, int limit, CallbackExecutor executor, Callback<ChunkPage> listed);
 
     /**
-     * Joins sealed chunks into a new, sealed one, if {@link StorageTraits#merges} says so. All are in the same directory,
-     * that is, their names differ in the last segment only.
+     * Concatenates sealed chunks into a new sealed chunk. Requires {@link StorageTraits#merges}. The target and sources
+     * must be in the same directory, so their names differ only in the last segment.
      *
-     * <p>After UNAVAILABLE the same merge, with the same target and sources, must be repeated until it is known how it
-     * ended, since a merge that consumes its sources may have consumed them. Its owner therefore records the intent
-     * first.
+     * <p>After UNAVAILABLE the sources may already have been consumed, so the caller must retry with the same target
+     * and sources until the outcome is known. The caller therefore records its intent before merging.
      *
-     * @param target a new name, used for this merge only
-     * @param sources at least one, each once. Bytes beyond a slice are left out
-     * @param merged receives the length of the target, the sum of the slices. Fails with ALREADY_EXISTS if the target
-     *     exists and has another length, with REFUSED if a snapshot of the storage keeps the sources from being consumed
+     * @param target a new name, used only for this merge
+     * @param sources one or more distinct chunks; bytes beyond each slice are omitted
+     * @param merged receives the target length, which is the sum of the slice lengths. Fails with ALREADY_EXISTS if the
+     *     target exists with a different length, or with REFUSED if a storage snapshot prevents consuming the sources
      */
     void merge(String target, List<ChunkSlice> sources, CallbackExecutor executor, Callback<Long> merged);
 
-    /** Closes the storage. Operations that are under way fail with UNAVAILABLE. Blocks for a moment. */
+    /** Closes the storage. In-flight operations fail with UNAVAILABLE. Blocks briefly. */
     @Override
     void close();
 }

@@ -4,18 +4,18 @@ package io.headrace.tiering;
 import java.net.URI;
 
 /**
- * Opens storages of one kind. {@link ChunkStorages} finds providers with {@link java.util.ServiceLoader}, so a program has the
- * kinds that are on its class path.
+ * Service provider interface for a storage backend. {@link ChunkStorages} discovers providers on the class path with
+ * {@link java.util.ServiceLoader}.
  */
 public interface ChunkStorageProvider {
-    /** Scheme of the addresses that it opens, in lower case. */
+    /** Returns the supported URI scheme, in lower case. */
     String scheme();
 
     /**
      * Opens a storage. May block.
      *
-     * @param address whose scheme is {@link #scheme()}
-     * @throws StorageException BAD_REQUEST if the address is wrong
+     * @param address a URI whose scheme is {@link #scheme()}
+     * @throws StorageException BAD_REQUEST if the address is invalid
      */
     ChunkStorage open(URI address, StorageOptions options);
 }

@@ -11,14 +11,14 @@ import java.util.ServiceLoader;
 import java.util.Set;
 
 /**
- * Opens a storage by its address:
+ * Opens a storage by address:
  *
  * <pre>
  * file:///var/lib/headrace/chunks
- *     a directory of the local file system or of NFS
+ *     a local or NFS directory
  * </pre>
  *
- * <p>Other schemes are those of each {@link ChunkStorageProvider} on the class path.
+ * <p>Each {@link ChunkStorageProvider} on the class path adds another scheme.
  */
 public final class ChunkStorages {
     private static final String FILE = "file";
@@ -26,7 +26,7 @@ public final class ChunkStorages {
     private ChunkStorages() {}
 
     /**
-     * Opens a storage with the default bounds.
+     * Opens a storage with the default options.
      *
      * @see #open(URI, StorageOptions)
      */
@@ -35,10 +35,9 @@ public final class ChunkStorages {
     }
 
     /**
-     * Opens a storage. May block.
+     * Opens a storage. May block. Remote backends are not contacted until the first operation.
      *
-     * @throws StorageException BAD_REQUEST if the address is wrong, UNAVAILABLE if a directory cannot be reached. Remote
-     *     storages are not asked before the first operation
+     * @throws StorageException BAD_REQUEST if the address is invalid, UNAVAILABLE if the directory is inaccessible
      */
     public static ChunkStorage open(URI address, StorageOptions options) {
         String scheme = address.getScheme() == null ? "" : address.getScheme().toLowerCase(Locale.ROOT);
@@ -52,18 +51,17 @@ public final class ChunkStorages {
             }
             schemes.add(provider.scheme());
         }
-        throw StorageAddress.wrong(address, "it must begin with " + String.join(": or ", schemes) + ":");
+        throw StorageAddress.wrong(address, "must begin with " + String.join(": or ", schemes) + ":");
     }
 
     private static Path directory(URI address) {
         StorageAddress.parameters(address, Set.of());
         String host = address.getAuthority();
         if (host != null && !host.equals("localhost")) {
-            throw StorageAddress.wrong(address, "a file has no host; write file:///path with three slashes");
+            throw StorageAddress.wrong(address, "file URI must not have a host; use file:///path with three slashes");
         }
         if (address.getPath() == null || !address.getPath().startsWith("/")) {
-            throw StorageAddress.wrong(
-                    address, "the path of a directory begins with /, as in file:///var/lib/headrace");
+            throw StorageAddress.wrong(address, "path must be absolute, as in file:///var/lib/headrace");
         }
         return Path.of(address.getPath());
     }

@@ -4,39 +4,42 @@ package io.headrace.tiering;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Writes to a chunk; only its creator can. Calls are made on the executor that was given when the chunk was created, and
- * answers come back there. Each call has to wait for the answer to the one before.
+ * Appends to a newly created chunk. Methods must be called on the executor passed at creation, which also runs the
+ * callbacks. Only one call may be in flight at a time.
  *
- * <p>A failure other than BAD_REQUEST and INVALID_OFFSET is final: what the chunk holds beyond {@link #length} is unknown,
- * each later call fails, and the data has to go into another chunk. In particular, a failed sync is never repeated.
+ * <p>Any failure other than BAD_REQUEST or INVALID_OFFSET is permanent: the contents beyond {@link #length} are
+ * undefined, all later calls fail, and the caller must write the data to another chunk. In particular, a failed sync is
+ * never retried.
  */
 public interface ChunkWriter {
 
     String chunk();
 
-    /** Number of acknowledged bytes, which is where the next write must begin. */
+    /** Returns the number of acknowledged bytes, which is the offset of the next write. */
     long length();
 
     /**
-     * Appends to the chunk. When this is acknowledged the storage has synced the bytes. They can be read from then on,
-     * unless {@link StorageTraits#readableBeforeSeal} is false.
+     * Appends to the chunk. Acknowledged bytes are synced, and are immediately readable if
+     * {@link StorageTraits#readableBeforeSeal} is true.
      *
      * @param offset must equal {@link #length}
-     * @param bytes at least one; ownership passes to the storage. See {@link StorageTraits#minimumWriteBytes}
+     * @param bytes a non-empty buffer whose ownership passes to the storage; see
+     *     {@link StorageTraits#minimumWriteBytes}
      * @param written receives the new length
      */
     void write(long offset, ByteBuf bytes, Callback<Long> written);
 
     /**
-     * Ends the chunk: it never changes again.
+     * Seals the chunk, making it immutable.
      *
-     * @param sealed receives the final length. Fails with ALREADY_EXISTS if another writer has made a chunk of this name
-     *     in the meantime, which only happens where {@link StorageTraits#readableBeforeSeal} is false
+     * @param sealed receives the final length. Fails with ALREADY_EXISTS if another writer has created the chunk in the
+     *     meantime, which is possible only if {@link StorageTraits#readableBeforeSeal} is false
      */
     void seal(Callback<Long> sealed);
 
     /**
-     * Closes the writer without sealing the chunk. Bytes that can be read already stay. Does nothing after {@link #seal}.
+     * Closes the writer without sealing the chunk. Data that is already readable is kept. Has no effect after
+     * {@link #seal}.
      */
     void close();
 }

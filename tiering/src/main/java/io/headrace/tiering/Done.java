@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering;
 
-/** The value of an operation that succeeds without a result. */
+/** Signals the success of an operation that has no result. */
 public enum Done {
     DONE
 }

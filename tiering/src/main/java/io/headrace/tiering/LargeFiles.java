@@ -8,20 +8,20 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Deletes large files a little at a time. A file system that is mounted with {@code discard}, as in the images of many clouds, tells the
- * disk at once which blocks are free, and every sync waits for that: 50 ms and more for a file of 128 MiB.
+ * Deletes large files incrementally. A file system mounted with {@code discard}, as in many cloud images, discards
+ * freed blocks immediately, which stalls every sync: by 50 ms or more for a 128 MiB file.
  */
 public final class LargeFiles {
-    /** Larger ones are worth the syncs. */
+    /** Bytes freed per step. Only files larger than this justify the extra syncs. */
     public static final int PART_BYTES = 4 << 20;
 
     private LargeFiles() {}
 
     /**
-     * Deletes a file that nobody uses any more. Blocks the longer, the larger it is. If the file has another name, its contents stay as
-     * they are.
+     * Deletes a file that is no longer in use. Blocks longer for larger files. If the file has other hard links, its
+     * contents are preserved.
      *
-     * @throws java.nio.file.NoSuchFileException if there is none
+     * @throws java.nio.file.NoSuchFileException if the file does not exist
      */
     public static void delete(Path file) throws IOException {
         long size = Files.size(file);

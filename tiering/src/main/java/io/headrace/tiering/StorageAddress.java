@@ -9,15 +9,15 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** What the addresses of all kinds of storages have in common. */
+/** Address parsing utilities shared by all storage backends. */
 public final class StorageAddress {
     private StorageAddress() {}
 
     /**
-     * The parameters behind the question mark, decoded.
+     * Returns the decoded query parameters.
      *
-     * @param known names that this kind of address takes
-     * @throws StorageException BAD_REQUEST if there is another one, or one without a value
+     * @param known the supported parameter names
+     * @throws StorageException BAD_REQUEST if a parameter is unknown or has no value
      */
     public static Map<String, String> parameters(URI address, Set<String> known) {
         Map<String, String> parameters = new HashMap<>();
@@ -31,7 +31,7 @@ public final class StorageAddress {
             if (equals < 0 || !known.contains(name)) {
                 throw wrong(
                         address,
-                        "parameter \"" + name + "\" is unknown or has no value; this kind of address takes "
+                        "parameter \"" + name + "\" is unknown or has no value; supported parameters: "
                                 + (known.isEmpty() ? "none" : sorted(known)));
             }
             parameters.put(name, URLDecoder.decode(parameter.substring(equals + 1), StandardCharsets.UTF_8));
@@ -43,8 +43,8 @@ public final class StorageAddress {
         return String.join(", ", names.stream().sorted().toList());
     }
 
-    /** The exception to throw for an address that cannot be used. */
+    /** Creates the exception for an invalid address. */
     public static StorageException wrong(URI address, String why) {
-        return new StorageException(Kind.BAD_REQUEST, "\"" + address + "\" is not a valid storage address: " + why);
+        return new StorageException(Kind.BAD_REQUEST, "invalid storage address \"" + address + "\": " + why);
     }
 }

@@ -3,29 +3,32 @@ package io.headrace.tiering;
 
 import org.jspecify.annotations.Nullable;
 
-/** A storage operation failed. The message says what happened and what to do about it. */
+/** Signals a failed storage operation. The message describes the problem and the remedy. */
 public final class StorageException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     public enum Kind {
-        /** The storage says for certain that there is no such chunk. */
+        /** The storage confirmed that the chunk does not exist. */
         NOT_FOUND,
-        /** There is a chunk of that name already, and this operation has not made it. */
+        /** The chunk already exists and was not created by this operation. */
         ALREADY_EXISTS,
-        /** A write does not begin where the chunk ends, or a read goes beyond its end. */
+        /** A write does not start at the end of the chunk, or a read extends past the end. */
         INVALID_OFFSET,
         /**
-         * The storage could not be reached or did not answer in time. The outcome is unknown: what was to be changed may
-         * have been changed, or may still be. Never taken for "absent".
+         * The storage was unreachable or timed out. The outcome is unknown: the change may have been applied, or may
+         * still be. Must not be treated as a missing chunk.
          */
         UNAVAILABLE,
-        /** The storage has no room left, or a quota is used up. What was to be written may be there in part. */
+        /** The storage is out of space or a quota is exhausted. The data may have been partially written. */
         FULL,
-        /** The storage returned, or says that it has, other bytes than were written. Never taken for "absent". */
+        /**
+         * The data or length returned by the storage differs from the data written. Must not be treated as a missing
+         * chunk.
+         */
         CORRUPT,
-        /** The storage refuses the operation in its present state, and may accept it later. Nothing was changed. */
+        /** The storage rejected the operation in its current state, but may accept it later. Nothing was changed. */
         REFUSED,
-        /** The request cannot be served as it is: a fault of the caller or of the configuration. Nothing was changed. */
+        /** The request is invalid because of a caller or configuration error. Nothing was changed. */
         BAD_REQUEST
     }
 
@@ -42,7 +45,7 @@ public final class StorageException extends RuntimeException {
     }
 
     private StorageException(Kind kind, String message, @Nullable Throwable cause, long damagedFrom, long damagedTo) {
-        // Without a stack trace: it would show a worker's loop, and failures can come in floods.
+        // Omit the stack trace: it would only show the worker loop, and failures can occur at a high rate.
         super(message, cause, false, false);
         this.kind = kind;
         this.damagedFrom = damagedFrom;
@@ -53,22 +56,28 @@ public final class StorageException extends RuntimeException {
         return kind;
     }
 
-    /** A CORRUPT failure for a known range of a chunk's data. */
+    /** Creates a CORRUPT failure for a known range of chunk data. */
     public static StorageException damaged(String message, long from, long to) {
         return new StorageException(Kind.CORRUPT, message, null, from, to);
     }
 
-    /** For a read of bytes that were written: whether they are corrupt or missing, as opposed to temporarily unavailable. */
+    /**
+     * Returns whether a failed read of previously written data indicates corrupt or missing bytes rather than a
+     * temporary outage.
+     */
     public boolean isDamage() {
         return kind == Kind.CORRUPT || kind == Kind.NOT_FOUND || kind == Kind.INVALID_OFFSET;
     }
 
-    /** Offset in the chunk of the first damaged byte; -1 if unknown. */
+    /** Returns the chunk offset at which the damaged range starts, or -1 if unknown. */
     public long damagedFrom() {
         return damagedFrom;
     }
 
-    /** Offset after the last damaged byte; {@link Long#MAX_VALUE} for the end of the chunk, -1 if unknown. */
+    /**
+     * Returns the exclusive end offset of the damaged range, {@link Long#MAX_VALUE} if it extends to the end of the
+     * chunk, or -1 if unknown.
+     */
     public long damagedTo() {
         return damagedTo;
     }

@@ -2,15 +2,14 @@
 package io.headrace.tiering;
 
 /**
- * Bounds of a storage.
+ * Timeouts and resource limits for a storage. All values must be at least 1.
  *
- * @param deadlineMillis time in which an operation without data is answered, from the call on, time in the queue included;
- *     at least 1
- * @param slowestBytesPerSecond an operation with data has additional time, enough to move the data at this rate; at least 1
- * @param maxBytesInFlight data that operations may hold in memory at the same time, in bytes; also the most that one of them
- *     may hold
- * @param maxWaiting how many operations may wait for room; more are refused
- * @param workers how many operations run at the same time, at least 1
+ * @param deadlineMillis the timeout for an operation without data, including time spent in the queue
+ * @param slowestBytesPerSecond the minimum expected throughput; the timeout is extended by the time needed to transfer
+ *     the operation's data at this rate
+ * @param maxBytesInFlight the maximum memory held by concurrent operations, and therefore by any single operation
+ * @param maxWaiting the maximum number of queued operations; further operations are rejected
+ * @param workers the maximum number of concurrent operations
  */
 public record StorageOptions(
         long deadlineMillis, long slowestBytesPerSecond, long maxBytesInFlight, int maxWaiting, int workers) {
@@ -19,11 +18,11 @@ public record StorageOptions(
 
     public StorageOptions {
         if (deadlineMillis < 1 || slowestBytesPerSecond < 1 || maxBytesInFlight < 1 || maxWaiting < 1 || workers < 1) {
-            throw new IllegalArgumentException("each bound must be at least 1");
+            throw new IllegalArgumentException("all storage options must be at least 1");
         }
     }
 
-    /** Time for an operation that moves {@code bytes} bytes, in milliseconds. */
+    /** Returns the timeout in milliseconds for an operation that transfers the given number of bytes. */
     public long deadlineMillis(long bytes) {
         return deadlineMillis
                 + bytes / slowestBytesPerSecond * 1_000

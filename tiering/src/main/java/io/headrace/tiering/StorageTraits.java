@@ -2,14 +2,14 @@
 package io.headrace.tiering;
 
 /**
- * What a storage can do.
+ * The capabilities of a storage backend.
  *
- * @param readableBeforeSeal bytes of an acknowledged write can be read at once, and survive a crash of the writer. If
- *     false, nothing of a chunk exists before it is sealed
- * @param openChunks how many chunks a process can have open for writing at a time without harm, at least 1
- * @param minimumWriteBytes smallest write of a {@link ChunkWriter}, except for its last one
- * @param merges {@link ChunkStorage#merge} works, and the bytes stay within the storage as far as they can
- * @param mergeConsumesSources the sources of a merge are gone with its success; otherwise they stay
+ * @param readableBeforeSeal whether acknowledged writes are immediately readable and survive a writer crash. If false,
+ *     a chunk does not exist until it is sealed
+ * @param openChunks the number of chunks that a process can safely keep open for writing, at least 1
+ * @param minimumWriteBytes the minimum size of each {@link ChunkWriter} write except the last
+ * @param merges whether {@link ChunkStorage#merge} is supported; data stays within the backend where possible
+ * @param mergeConsumesSources whether a successful merge deletes its sources
  */
 public record StorageTraits(
         boolean readableBeforeSeal,

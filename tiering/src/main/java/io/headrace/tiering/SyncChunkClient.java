@@ -12,15 +12,15 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 
 /**
- * Blocking access to small chunks, for threads that may wait. Each method returns by the storage's deadline, and throws
- * {@link StorageException} on failure.
+ * A blocking client for small chunks. Each method returns by the storage's deadline and throws {@link StorageException}
+ * on failure.
  */
 public final class SyncChunkClient {
     private static final int PAGE = 1_000;
 
     private final ChunkStorage storage;
 
-    /** The caller remains responsible for closing the storage. */
+    /** Creates a client. The caller remains responsible for closing the storage. */
     public SyncChunkClient(ChunkStorage storage) {
         this.storage = storage;
     }
@@ -30,13 +30,13 @@ public final class SyncChunkClient {
         return await(callback -> storage.identity(Runnable::run, callback));
     }
 
-    /** Creates a chunk with the UTF-8 form of the text. */
+    /** Creates a chunk containing the UTF-8 encoded text. */
     public void put(String chunk, String text) {
         ByteBuf bytes = Unpooled.wrappedBuffer(text.getBytes(StandardCharsets.UTF_8));
         await((Callback<Done> callback) -> storage.put(chunk, bytes, Runnable::run, callback));
     }
 
-    /** Reads a whole chunk as UTF-8; empty if the chunk does not exist. */
+    /** Reads an entire chunk as UTF-8. Returns empty if the chunk does not exist. */
     public Optional<String> read(String chunk) {
         try {
             int length =
@@ -62,7 +62,10 @@ public final class SyncChunkClient {
         await((Callback<Done> callback) -> storage.delete(chunk, Runnable::run, callback));
     }
 
-    /** Lists the chunks below a prefix, which is empty or ends with a slash. The names are relative to the prefix. */
+    /**
+     * Lists the chunks under a prefix, which must be empty or end with a slash. The returned names are relative to the
+     * prefix.
+     */
     public NavigableSet<String> list(String prefix) {
         NavigableSet<String> names = new TreeSet<>();
         String next = null;

@@ -1,44 +1,47 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The port to long-term storage: chunks, which are named sequences of bytes. Calls come from event loops and return at
- * once; answers come back to the loop that asked. Nothing here may block a caller, and no type of a storage's own
- * library may appear outside the package of that storage.
+ * The interface to long-term storage, which stores named byte sequences called chunks. Calls are made from event loops
+ * and return immediately; callbacks run on the calling loop. No operation may block its caller, and types from a
+ * backend's client library must not leak out of that backend's package.
  *
- * <p><b>Chunks</b> are created once, by one writer, and never changed after they are sealed. The name carries the epoch
- * of the partition that writes it, and only the length that a partition has recorded counts. So a storage need not
- * fence anybody: it only guarantees that a name is created once.
+ * <p><b>Chunks</b> are created once, by one writer, and are immutable once sealed. A chunk name includes the epoch of
+ * the writing partition, and only the length recorded by the partition is valid. A backend therefore needs no fencing;
+ * it only has to guarantee exclusive creation.
  *
  * <pre>
- *             created once by                       can be read                  merges by
- * file, NFS   O_EXCL; a hard link for a             with each acknowledged       copying in the system
- *             chunk that is put at once             write
- * HDFS        the name node; a rename for a         with each acknowledged       moving blocks, which
- *             chunk that is put at once             write                        consumes the sources
- * S3          If-None-Match: * on what              when it is sealed            copying in the server
- *             completes the object
+ *             exclusive creation                    readable                     merge
+ * file, NFS   O_EXCL; hard link for put             after each acknowledged      copy in the OS
+ *                                                   write
+ * HDFS        NameNode; rename for put              after each acknowledged      block move, which
+ *                                                   write                        consumes the sources
+ * S3          If-None-Match: * on the request       after sealing                server-side copy
+ *             that completes the object
  * </pre>
  *
- * <p>Chunks of segment data have checksums ({@code tiering.record}). On every storage they are merged by verifying and copying
- * them in this process. The last column applies to chunks without checksums, whose merge version 0.1.0 may have begun.
+ * <p>Segment data chunks have checksums ({@code tiering.record}). On every backend they are merged by verifying and
+ * copying them in this process. The last column applies to chunks without checksums, whose merge may have been started
+ * by version 0.1.0.
  *
  * <ul>
- *   <li><b>An acknowledged write has been synced</b>, name and bytes. A failed sync is never repeated: the writer ends,
- *       and the data goes into another chunk.
- *   <li><b>Unreadable is not absent.</b> NOT_FOUND is only returned when the storage itself is known to be there. Every
- *       other failure is UNAVAILABLE, whose outcome is unknown. A repeated request recognises what it made the first
- *       time.
- *   <li><b>A storage has an identity</b>, which partitions keep with the names of their chunks: an unmounted directory
- *       or another bucket looks like an empty storage. A partition does not touch a storage with another identity, and
- *       a server does not start with it.
- *   <li><b>Calls never block.</b> A few workers do, within bounds on operations and bytes. Each call is answered by its
- *       deadline even if its worker is stuck in the system; what the worker holds stays counted until it returns.
+ *   <li><b>Acknowledged writes are synced</b>, including the directory entry. A failed sync is never retried: the
+ *       writer is closed and the data is written to another chunk.
+ *   <li><b>Unreadable does not mean missing.</b> NOT_FOUND is returned only after the storage itself has been verified
+ *       to exist. Any other failure is UNAVAILABLE, with an unknown outcome. A retried request recognizes the result of
+ *       its first attempt.
+ *   <li><b>Each storage has an identity</b>, which partitions record with their chunk names, because an unmounted
+ *       directory or a wrong bucket looks like an empty storage. On an identity mismatch, partitions do not use the
+ *       storage and the server does not start.
+ *   <li><b>Calls never block.</b> Blocking I/O runs on a small worker pool, with limits on operations and bytes. Each
+ *       call completes by its deadline even if its worker is stuck in a system call; the worker's resources count
+ *       against the limits until it returns.
  * </ul>
  *
- * <p>Segment data goes to the storage of the setting {@code tier2}. Checkpoints have one of their own: a directory
- * beside the log, and in a cluster one beside the data.
+ * <p>Segment data is written to the storage configured by {@code tier2}. Checkpoints use a separate storage: a
+ * directory next to the log or, in a cluster, next to the data.
  *
- * <p>{@link io.headrace.tiering.LargeFiles} is for all that keep files, on threads that may block.
+ * <p>{@link io.headrace.tiering.LargeFiles} is a utility for any file-based component, and may only be used on threads
+ * that can block.
  */
 @NullMarked
 package io.headrace.tiering;

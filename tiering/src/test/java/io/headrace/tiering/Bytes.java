@@ -3,7 +3,7 @@ package io.headrace.tiering;
 
 import java.util.Arrays;
 
-/** Bytes that differ at each offset and for each seed, so that a part that is missing or misplaced shows. */
+/** Generates test data that depends on the seed and offset, so that missing or misplaced ranges are detected. */
 public final class Bytes {
     private Bytes() {}
 
@@ -11,7 +11,7 @@ public final class Bytes {
         return of(seed, 0, length);
     }
 
-    /** The part from {@code offset} on. */
+    /** Returns {@code length} bytes of the sequence, starting at {@code offset}. */
     public static byte[] of(long seed, long offset, int length) {
         byte[] bytes = new byte[length];
         for (int i = 0; i < length; i++) {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The behaviour of checksummed chunks on every storage. A second client has no cached index. */
+/** Contract tests for checksummed chunks. The tests use a second client to read without a cached index. */
 abstract class ChunkChecksumContract extends ChunkNamingContract {
     @Test
     void readsAnyRangeOfChecksummedChunk() {

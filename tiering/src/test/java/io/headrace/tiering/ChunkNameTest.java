@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 final class ChunkNameTest {
 
-    /** How names are written is durable: chunks that lie in a storage must be found by all later versions. */
+    /** The escaping is a persistent format: all later versions must be able to find existing chunks. */
     @Test
     void segmentsAreWrittenSo() {
         assertThat(ChunkName.of("segments-3/e12/Az09-_.x").segments()).containsExactly("segments-3", "e12", "Az09-_.x");

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link ChunkStorage} must do: what there is under a name, and what there is not. */
+/** {@link ChunkStorage} contract tests for naming, lookup, deletion and listing. */
 abstract class ChunkNamingContract extends ChunkWritingContract {
     @Test
     void nothingIsReadBeyondTheEnd() {
@@ -41,7 +41,7 @@ abstract class ChunkNamingContract extends ChunkWritingContract {
         assertThat(chunks.read(name("b/c"), 0, 1)).isEqualTo(Bytes.of(1, 1));
     }
 
-    /** Where names are those of files, a file has nothing below it. */
+    /** Asserts that a name cannot be both a chunk and a directory. Applies to file-based backends. */
     protected final void assertThatNothingIsBelowAChunk() {
         Chunks chunks = chunks();
         chunks.put(name("a/b"), Bytes.of(1, 1));
@@ -152,7 +152,7 @@ abstract class ChunkNamingContract extends ChunkWritingContract {
         for (int limit : List.of(1, 7, 24, 25, 1_000)) {
             Map<String, Long> listed = new TreeMap<>();
             chunks.list(directory + "/", limit).forEach(info -> listed.put(info.chunk(), info.length()));
-            assertThat(listed).as("pages of %s", limit).isEqualTo(expected);
+            assertThat(listed).as("page size %s", limit).isEqualTo(expected);
         }
         assertThat(chunks.page(directory + "/", null, 7).chunks()).hasSize(7);
         assertThat(chunks.page(directory + "/", null, 25).next()).isNull();

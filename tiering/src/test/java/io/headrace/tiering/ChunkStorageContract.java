@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * What every {@link ChunkStorage} must do: joining chunks, failures, and all that stands above this. Extend it and give the
- * storages.
+ * The complete {@link ChunkStorage} contract: merge and failure tests, plus all inherited tests. Subclasses supply the
+ * backend.
  */
 public abstract class ChunkStorageContract extends ChunkChecksumContract {
     private static final int MIB = 1 << 20;
@@ -44,7 +44,7 @@ public abstract class ChunkStorageContract extends ChunkChecksumContract {
         for (ChunkSlice source : sources) {
             assertThat(chunks.exists(source.chunk())).isNotEqualTo(consumed);
         }
-        // Repeated, since its answer was lost; and another merge that has taken the same name by mistake.
+        // Retry as if the response had been lost, then attempt a different merge with the same target name.
         assertThat(chunks().merge(name("target"), sources)).isEqualTo(expected.length);
         chunks.put(name("other"), Bytes.of(9, 50));
         assertFails(

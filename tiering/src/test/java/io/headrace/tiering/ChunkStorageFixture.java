@@ -15,26 +15,26 @@ import java.util.UUID;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 
-/** A storage under test, and what tests need to use it. */
+/** Base class that provides the storage under test and shared helpers. */
 abstract class ChunkStorageFixture {
-    /** Directory of this test: a name that no other test uses. */
+    /** A directory name unique to this test. */
     protected final String directory = "test-" + UUID.randomUUID();
 
     protected final TestLoop loop = new TestLoop();
     private final List<ChunkStorage> opened = new ArrayList<>();
 
-    /** Address of the storage, for another process, too. */
+    /** Returns the storage address, which must also work from another process. */
     protected abstract URI address();
 
-    /** System properties that another process needs to open it. */
+    /** Returns the system properties that another process needs to open the storage. */
     protected Map<String, String> properties() {
         return Map.of();
     }
 
-    /** A storage of its own that has room for about a mebibyte. */
+    /** Opens a separate storage with a capacity of about 1 MiB. */
     protected abstract ChunkStorage small() throws IOException;
 
-    /** A storage that cannot be reached: nothing ever answers. */
+    /** Opens a storage whose backend never responds. */
     protected abstract ChunkStorage silent(StorageOptions options) throws IOException;
 
     @AfterEach
@@ -43,7 +43,7 @@ abstract class ChunkStorageFixture {
         loop.close();
     }
 
-    /** A new client of the storage. */
+    /** Opens a new storage client. */
     protected final Chunks chunks() {
         return chunks(ChunkStorages.open(address(), Chunks.PATIENT));
     }
@@ -57,7 +57,7 @@ abstract class ChunkStorageFixture {
         return directory + "/" + last;
     }
 
-    /** Bytes for a write that is not the last one. */
+    /** Returns a valid size for a non-final write. */
     static int block(Chunks chunks) {
         return Math.max(1_000, chunks.storage().traits().minimumWriteBytes());
     }

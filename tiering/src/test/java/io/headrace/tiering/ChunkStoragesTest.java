@@ -31,8 +31,8 @@ final class ChunkStoragesTest {
         assertExplained("/var/lib/chunks", "must begin with file:");
         assertExplained("ftp://host/path", "must begin with file:");
         assertExplained("file://host/path", "three slashes");
-        assertExplained("file:relative", "begins with /");
-        assertExplained("file:///tmp/x?workers=3", "this kind of address takes none");
+        assertExplained("file:relative", "path must be absolute");
+        assertExplained("file:///tmp/x?workers=3", "supported parameters: none");
     }
 
     private static void assertExplained(String address, String explanation) {

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link ChunkStorage} must do: how chunks are made. */
+/** {@link ChunkStorage} contract tests for creating and writing chunks. */
 abstract class ChunkWritingContract extends ChunkStorageFixture {
     @Test
     void aStorageHasAnIdentity() {
@@ -135,7 +135,7 @@ abstract class ChunkWritingContract extends ChunkStorageFixture {
         CompletableFuture<Long> first = writer.writing(0, Bytes.of(1, block));
         CompletableFuture<Long> second = writer.writing(block, Bytes.of(1, block));
         assertThat(Chunks.await(first)).isEqualTo(block);
-        // The second call was made either before or after the answer to the first.
+        // The second call races with the completion of the first.
         assertThat(Outcome.of(second)).isIn(Kind.BAD_REQUEST, null);
         writer.seal();
         assertFails(Kind.BAD_REQUEST, () -> writer.write(writer.length(), Bytes.of(1, block)));

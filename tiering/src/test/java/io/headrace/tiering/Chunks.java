@@ -13,9 +13,12 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A storage for tests that wait: each method asks on a loop and returns the answer, or throws what the answer was. */
+/**
+ * A blocking storage client for tests. Each method submits its call on the test loop and returns the result or throws
+ * the failure.
+ */
 public final class Chunks {
-    /** For tests that are not about deadlines: those of a busy machine. */
+    /** Options with a deadline long enough for a busy machine, for tests that do not exercise timeouts. */
     public static final StorageOptions PATIENT = StorageOptions.DEFAULTS.withDeadlineMillis(240_000);
 
     private static final long ANSWER_SECONDS = 300;
@@ -68,7 +71,7 @@ public final class Chunks {
         return await(this.<Long>call(callback -> storage.length(chunk, loop, callback)));
     }
 
-    /** Whether the storage has a length for a chunk. Throws any failure that says nothing about that. */
+    /** Returns whether the chunk exists. Rethrows any failure other than NOT_FOUND. */
     public boolean exists(String chunk) {
         try {
             return length(chunk) >= 0;
@@ -92,7 +95,7 @@ public final class Chunks {
         return await(this.<ChunkPage>call(callback -> storage.list(prefix, from, limit, loop, callback)));
     }
 
-    /** All pages of a listing. */
+    /** Returns the chunks from all pages of a listing. */
     public List<ChunkInfo> list(String prefix, int limit) {
         List<ChunkInfo> all = new ArrayList<>();
         ChunkPage page = page(prefix, null, limit);
@@ -108,7 +111,7 @@ public final class Chunks {
         return await(this.<Long>call(callback -> storage.merge(target, sources, loop, callback)));
     }
 
-    /** Asks on the loop. */
+    /** Submits a call on the test loop. */
     public <T> CompletableFuture<T> call(Consumer<Callback<T>> asking) {
         CompletableFuture<T> answer = new CompletableFuture<>();
         Callback<T> callback = Callback.of(
@@ -120,15 +123,16 @@ public final class Chunks {
 
     private void complete(CompletableFuture<?> answer, Runnable completion) {
         if (!loop.inLoop()) {
-            answer.completeExceptionally(new AssertionError("answered on " + Thread.currentThread()));
+            answer.completeExceptionally(
+                    new AssertionError("callback invoked on unexpected thread " + Thread.currentThread()));
         } else if (answer.isDone()) {
-            throw new AssertionError("answered twice");
+            throw new AssertionError("callback invoked twice");
         } else {
             completion.run();
         }
     }
 
-    /** Waits for an answer; throws the failure that it is, if it is one. */
+    /** Waits for a result, rethrowing a {@link StorageException} on failure. */
     public static <T> T await(CompletableFuture<T> answer) {
         try {
             return answer.get(ANSWER_SECONDS, TimeUnit.SECONDS);
@@ -138,7 +142,7 @@ public final class Chunks {
             }
             throw new AssertionError(e.getCause());
         } catch (InterruptedException | TimeoutException e) {
-            throw new AssertionError("no answer", e);
+            throw new AssertionError("storage operation did not complete", e);
         }
     }
 
@@ -148,7 +152,7 @@ public final class Chunks {
                 .writeBytes(bytes);
     }
 
-    /** A writer for tests that wait. */
+    /** A blocking chunk writer for tests. */
     public final class Writer {
         private final ChunkWriter writer;
 

@@ -11,21 +11,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A storage whose every n-th call fails, or is late, those of its writers counted in: for tests of what stands above a
- * storage.
- * Counts from the first call, so that a single-threaded test sees the same failures each time.
+ * Fails or delays every n-th call, including writer calls, for testing code that uses a storage. Counting starts at the
+ * first call, so failures are deterministic in single-threaded tests.
  */
 public final class FaultyChunkStorage implements ChunkStorage {
 
-    /** What happens to a call that fails. */
+    /** The type of fault to inject. */
     public enum Fault {
-        /** Nothing is done, and UNAVAILABLE is the answer. */
+        /** Fails with UNAVAILABLE without executing the call. */
         NOT_DONE,
-        /** It is done, but UNAVAILABLE is the answer. */
+        /** Executes the call, but reports UNAVAILABLE. */
         ANSWER_LOST,
-        /** Nothing is done, and FULL is the answer. Of calls that take no room it is UNAVAILABLE. */
+        /** Fails with FULL without executing the call. Calls that use no space fail with UNAVAILABLE. */
         FULL,
-        /** It is done, and the answer comes half a second later. */
+        /** Executes the call and delays the result by 500 ms. */
         LATE
     }
 
@@ -40,7 +39,7 @@ public final class FaultyChunkStorage implements ChunkStorage {
     /**
      * Wraps a storage.
      *
-     * @param every the n-th, 2n-th and so on calls fail; 0 for none
+     * @param every injects a fault into every n-th call; 0 disables injection
      */
     public FaultyChunkStorage(ChunkStorage real, int every, Fault fault) {
         this.real = real;
@@ -48,7 +47,7 @@ public final class FaultyChunkStorage implements ChunkStorage {
         this.fault = fault;
     }
 
-    /** How many calls have failed here, or were late. */
+    /** Returns the number of injected faults, including delays. */
     public int failures() {
         return failures.get();
     }
@@ -129,11 +128,11 @@ public final class FaultyChunkStorage implements ChunkStorage {
     }
 
     /**
-     * Makes a call, or lets it fail.
+     * Forwards a call or injects a fault.
      *
-     * @param takesRoom whether it can find the storage full
-     * @param release gives back what is passed in with a call that is not made
-     * @param discard takes the value of an answer that is lost
+     * @param takesRoom whether the call can fail with FULL
+     * @param release releases the input of a call that is not executed
+     * @param discard disposes of a dropped result
      */
     private <T> void call(
             boolean takesRoom,
@@ -155,21 +154,21 @@ public final class FaultyChunkStorage implements ChunkStorage {
         }
         StorageException.Kind kind =
                 takesRoom && fault == Fault.FULL ? StorageException.Kind.FULL : StorageException.Kind.UNAVAILABLE;
-        StorageException failure = new StorageException(kind, "failure " + number + " of this test; " + fault);
+        StorageException failure = new StorageException(kind, "injected failure " + number + ": " + fault);
         if (fault == Fault.ANSWER_LOST) {
             calling.accept(Callback.of(
                     value -> {
                         discard.accept(value);
                         callback.failed(failure);
                     },
-                    real -> callback.failed(failure)));
+                    ignored -> callback.failed(failure)));
             return;
         }
         release.run();
         executor.execute(() -> callback.failed(failure));
     }
 
-    /** A writer that ends with the first failure, as a real one does. */
+    /** A writer that fails permanently after its first failure, like a real writer. */
     private final class FaultyWriter implements ChunkWriter {
         private final ChunkWriter writer;
         private final CallbackExecutor executor;

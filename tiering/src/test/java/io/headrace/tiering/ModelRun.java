@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** Random operations on a few names, compared with a map. */
+/** Runs random operations on a few chunk names and compares the results with an in-memory model. */
 final class ModelRun {
     private static final int NAMES = 6;
     private static final int MAX_BYTES = 5_000;

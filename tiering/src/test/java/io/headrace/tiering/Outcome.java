@@ -4,7 +4,7 @@ package io.headrace.tiering;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** How an operation ended: null for success, else the kind of its failure. */
+/** Captures the outcome of an operation: null on success, otherwise the failure kind. */
 public final class Outcome {
     private Outcome() {}
 

@@ -4,7 +4,7 @@ package io.headrace.tiering;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** A thread that plays the event loop of whoever asks. */
+/** A single-threaded executor that stands in for the caller's event loop. */
 public final class TestLoop implements CallbackExecutor, AutoCloseable {
     private final ThreadLocal<Boolean> mine = ThreadLocal.withInitial(() -> false);
     private final ExecutorService executor = Executors.newSingleThreadExecutor(task -> {

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A writer that is a process of its own, to be killed. It writes blocks to a chunk, as {@link Bytes} makes them of seed 0,
- * and says after each how much is acknowledged.
+ * A writer in a separate process, for crash tests. It appends {@link Bytes} data with seed 0 to a chunk and prints the
+ * acknowledged length after each block.
  */
 final class WriterProcess implements AutoCloseable {
     private final Process process;
@@ -45,21 +45,21 @@ final class WriterProcess implements AutoCloseable {
                 .start());
     }
 
-    /** Waits until this much has been acknowledged. */
+    /** Waits until at least the given number of bytes has been acknowledged. */
     void awaitAcknowledged(long bytes) throws IOException {
         long acknowledged = 0;
         while (acknowledged < bytes) {
             String line = output.readLine();
             if (line == null) {
-                throw new AssertionError("the writer ended after " + acknowledged + " bytes");
+                throw new AssertionError("writer process exited after " + acknowledged + " bytes");
             }
             acknowledged = Long.parseLong(line);
         }
     }
 
-    /** As {@code kill -9}. Returns what had been acknowledged at least. */
+    /** Kills the process with SIGKILL and returns a lower bound on the acknowledged length. */
     long kill() throws IOException {
-        // By its handle: destroying the process itself would close its output, too.
+        // Use the handle, because Process.destroyForcibly would also close the output stream.
         process.toHandle().destroyForcibly();
         process.onExit().join();
         long acknowledged = 0;

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.SdkSystemSetting;
 
-/** Addresses of the storages in this module. */
+/** Tests parsing of HDFS and S3 addresses. */
 final class RemoteAddressTest {
     @TempDir
     Path temporary;
@@ -43,7 +43,7 @@ final class RemoteAddressTest {
         assertExplained("hdfs:///headrace", "hdfs://namenode:8020/headrace");
         assertExplained("hdfs://namenode:8020", "hdfs://namenode:8020/headrace");
         assertExplained("hdfs://namenode:8020/", "hdfs://namenode:8020/headrace");
-        assertExplained("hdfs://namenode:8020/a?user=me", "takes block-mib, conf, keytab, principal");
+        assertExplained("hdfs://namenode:8020/a?user=me", "supported parameters: block-mib, conf, keytab, principal");
         assertExplained("hdfs://namenode:8020/a?block-mib=0", "from 1 to 9999");
         assertExplained("hdfs://namenode:8020/a?principal=me", "both principal and keytab");
         assertExplained("hdfs://namenode:8020/a?principal=me&keytab=/k", "authentication is not kerberos");
@@ -53,11 +53,11 @@ final class RemoteAddressTest {
         assertExplained("s3://bucket?endpoint=127.0.0.1:9000", "http://host:port");
         assertExplained("s3://bucket?endpoint=ftp://host", "http://host:port");
         assertExplained("s3://bucket?path-style=maybe", "true or false");
-        assertExplained("s3://bucket?region", "takes endpoint, path-style, region");
+        assertExplained("s3://bucket?region", "supported parameters: endpoint, path-style, region");
         assertExplained("s3://bucket?region=", "add ?region=NAME");
     }
 
-    /** The client of AWS would list all the places where it has searched. */
+    /** The AWS SDK's own message lists every region provider that it tried. */
     @Test
     void aMissingRegionIsExplainedInOneSentence() {
         assumeThat(System.getenv()).doesNotContainKeys("AWS_REGION", "AWS_PROFILE");
@@ -66,8 +66,8 @@ final class RemoteAddressTest {
         try {
             assertThatThrownBy(() -> ChunkStorages.open(URI.create("s3://bucket/prefix")))
                     .isInstanceOf(StorageException.class)
-                    .hasMessage("the region of s3://bucket/prefix is not known: add ?region=NAME to the address, or set"
-                            + " AWS_REGION");
+                    .hasMessage("cannot determine the region for s3://bucket/prefix; add ?region=NAME to the"
+                            + " address, or set AWS_REGION");
         } finally {
             System.clearProperty(noMetadata);
         }

@@ -5,18 +5,18 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 
-/** A server that accepts connections and never answers. */
+/** A server that accepts connections but never responds. */
 public final class SilentServer implements AutoCloseable {
     private static final int BACKLOG = 100;
 
-    /** The system completes connections that nobody has accepted. */
+    /** The OS completes the TCP handshake without a call to accept. */
     private final ServerSocket socket;
 
     public SilentServer() throws IOException {
         socket = new ServerSocket(0, BACKLOG, InetAddress.getLoopbackAddress());
     }
 
-    /** Host and port. */
+    /** Returns the address as {@code host:port}. */
     public String address() {
         return socket.getInetAddress().getHostAddress() + ":" + socket.getLocalPort();
     }

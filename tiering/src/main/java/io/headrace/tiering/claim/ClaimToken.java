@@ -10,20 +10,20 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * One renewal of a claim, stored as an empty chunk.
+ * Represents one renewal of a claim. Stored as an empty chunk.
  *
- * @param name a generation of 12 digits, a hyphen and a unique suffix, so that tokens sort by age
+ * @param name a 12-digit generation, a hyphen and a unique suffix, so that tokens sort by age
  */
 public record ClaimToken(String name) implements Comparable<ClaimToken> {
     private static final int DIGITS = 12;
     private static final Pattern NAME = Pattern.compile("\\d{" + DIGITS + "}-.+");
 
-    /** Creates a token that no other process will create. */
+    /** Creates a globally unique token. */
     public static ClaimToken create(long generation) {
         return new ClaimToken(String.format(Locale.ROOT, "%012d-%s", generation, UUID.randomUUID()));
     }
 
-    /** The directory of a storage that holds the tokens shared with a peer. */
+    /** Returns the directory that holds the tokens shared with a peer. */
     static String directory(String peer) {
         return "tokens/" + peer + "/";
     }
@@ -36,7 +36,7 @@ public record ClaimToken(String name) implements Comparable<ClaimToken> {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Increases with each renewal, starting at 1. */
+    /** Returns the generation, which starts at 1 and increases with each renewal. */
     public long generation() {
         return Long.parseLong(name.substring(0, DIGITS));
     }

@@ -13,7 +13,7 @@ public final class DirectoryTokenIssuer implements TokenIssuer {
     private final Supplier<String> owner;
     private final ConflictMessage conflictMessage;
 
-    /** Words a conflict for the operator. */
+    /** Formats a conflict message for the operator. */
     @FunctionalInterface
     public interface ConflictMessage {
         /**
@@ -28,7 +28,7 @@ public final class DirectoryTokenIssuer implements TokenIssuer {
     /**
      * Creates an issuer without accessing either storage.
      *
-     * @param directory is backed up and restored together with the metadata
+     * @param directory the token directory, which is backed up and restored together with the metadata
      */
     public DirectoryTokenIssuer(
             ChunkStorage directory, ChunkStorage claimed, Supplier<String> owner, ConflictMessage conflictMessage) {

@@ -16,12 +16,15 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A view of a storage that rejects changes with REFUSED unless its user owns the storage. Closing the view closes the storage. */
+/**
+ * A storage view that rejects modifications with REFUSED unless the caller owns the storage. Closing the view closes
+ * the storage.
+ */
 public class GuardedStorage implements ChunkStorage {
     private final ChunkStorage storage;
     private final Supplier<Optional<String>> rejection;
 
-    /** @param rejection the reason why changes are currently rejected, if they are */
+    /** @param rejection supplies the reason for rejecting modifications, or empty if they are currently allowed */
     GuardedStorage(ChunkStorage storage, Supplier<Optional<String>> rejection) {
         this.storage = storage;
         this.rejection = rejection;

@@ -24,19 +24,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proves that metadata is at least as new as the storage that it refers to. Without that proof, garbage collection would delete chunks
- * that only a newer copy of the metadata knows.
+ * Verifies that metadata is at least as recent as the storage it refers to. Without this check, garbage collection
+ * would delete chunks referenced only by a newer copy of the metadata.
  *
- * <p>A renewal records a new token in the metadata first and in the storage second. Current metadata therefore knows the newest token in
- * the storage, even after a crash, and an older copy does not. Each renewal is preceded by that check, so an older copy never catches up.
- * The claim is renewed at start-up, periodically, at shutdown and, in a cluster, whenever a partition opens.
+ * <p>A renewal records a new token first in the metadata and then in the storage. Current metadata therefore contains
+ * the storage's newest token, even after a crash, and a stale copy does not. The check precedes each renewal, so a
+ * stale copy never catches up. The claim is renewed at startup, periodically, at shutdown and, in a cluster, whenever a
+ * partition opens.
  *
  * <p>Thread-safe.
  */
 public final class StorageClaim implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StorageClaim.class);
 
-    /** The default time between renewals. After a crash, a copy of the metadata that is younger than this may go undetected. */
+    /**
+     * The default renewal interval. After a crash, metadata that is stale by less than this interval may go undetected.
+     */
     public static final Duration PERIOD = Duration.ofSeconds(15);
 
     private static final long CLOSE_MILLIS = 1_000;
@@ -46,10 +49,10 @@ public final class StorageClaim implements AutoCloseable {
     private final Consumer<String> onLoss;
     private final ScheduledExecutorService renewals = thread("storage-claim-renewal");
 
-    /** Separate in a cluster, so that failover does not wait for a storage that blocks writes. */
+    /** A separate executor in a cluster, so that stalled storage writes do not delay failover. */
     private final ScheduledExecutorService checks;
 
-    /** Callers of {@code identity}, at most two per opening partition. One check serves all of them. */
+    /** Pending {@code identity} calls, at most two per opening partition. A single check completes all of them. */
     private final BlockingQueue<Callback<Done>> waiting = new LinkedBlockingQueue<>();
 
     private final AtomicBoolean renewalQueued = new AtomicBoolean();
@@ -58,10 +61,10 @@ public final class StorageClaim implements AutoCloseable {
     private volatile Optional<String> failure = Optional.empty();
 
     /**
-     * Creates a claim that is not held yet. The first request for the identity of a {@linkplain #guard guarded} storage acquires it.
+     * Creates a claim, which is acquired by the first identity request on a {@linkplain #guard guarded} storage.
      *
      * @param storage holds the tokens; the caller closes it after the claim
-     * @param onLoss receives the reason if a conflict is found after start-up
+     * @param onLoss receives the reason if a conflict is detected after startup
      */
     public StorageClaim(ChunkStorage storage, TokenIssuer issuer, Duration period, Consumer<String> onLoss) {
         this.storage = new SyncChunkClient(storage);
@@ -89,7 +92,7 @@ public final class StorageClaim implements AutoCloseable {
                 guarded,
                 () -> conflict.isPresent() || held
                         ? conflict
-                        : Optional.of("ownership of the storage is not verified yet")) {
+                        : Optional.of("storage ownership has not been verified yet")) {
             @Override
             public void identity(CallbackExecutor executor, Callback<String> callback) {
                 waiting.add(Callback.of(
@@ -106,12 +109,18 @@ public final class StorageClaim implements AutoCloseable {
         };
     }
 
-    /** The reason why this metadata must not use the storage, if one was found. A conflict is permanent. */
+    /**
+     * Returns the reason why this metadata must not use the storage, if a conflict was detected. A conflict is
+     * permanent.
+     */
     public Optional<String> conflict() {
         return conflict;
     }
 
-    /** The error of the last renewal, if it failed. This reveals a storage outage even while no data is written. */
+    /**
+     * Returns the error message if the last renewal failed. This reveals a storage outage even while no data is being
+     * written.
+     */
     public Optional<String> failure() {
         return failure;
     }
@@ -164,7 +173,7 @@ public final class StorageClaim implements AutoCloseable {
             try {
                 renewals.execute(this::renewInBackground);
             } catch (RejectedExecutionException e) {
-                LOG.debug("The claim is closed", e);
+                LOG.debug("Skipping renewal because the storage claim is closed", e);
             }
         }
     }
@@ -183,7 +192,10 @@ public final class StorageClaim implements AutoCloseable {
         }
     }
 
-    /** Checks the newest token only: an older one may have arrived late, from a request that timed out. Returns all tokens. */
+    /**
+     * Verifies the newest stored token and returns all tokens. Older tokens are not checked, because they may have
+     * arrived late from a request that timed out.
+     */
     private NavigableSet<ClaimToken> verify() {
         throwIfConflict();
         NavigableSet<ClaimToken> stored = ClaimToken.list(storage, issuer.owner());
@@ -205,12 +217,12 @@ public final class StorageClaim implements AutoCloseable {
         String directory = ClaimToken.directory(issuer.owner());
         ClaimToken token = issuer.issue();
         storage.put(directory + token.name(), "");
-        // Two copies may have passed the check together: at least one of them now sees the other's token.
+        // Two copies may have passed the check concurrently. At least one of them now sees the other's token.
         NavigableSet<ClaimToken> stored = ClaimToken.list(storage, issuer.owner());
         for (ClaimToken added : previous.isEmpty() ? stored : stored.tailSet(previous.last(), false)) {
             if (!added.equals(token) && !issuer.hasIssued(added)) {
                 conflict = Optional.of(issuer.describeConflict(added));
-                // If this token stayed, the other copy might be rejected as well.
+                // Remove this token so that the other copy is not rejected as well.
                 storage.delete(directory + token.name());
                 throwIfConflict();
             }
@@ -219,11 +231,14 @@ public final class StorageClaim implements AutoCloseable {
             previous.headSet(token).forEach(older -> storage.delete(directory + older.name()));
             issuer.retireBefore(token);
         } catch (StorageException e) {
-            LOG.debug("Old tokens remain until the next renewal", e);
+            LOG.debug("Failed to delete old tokens; retrying at the next renewal", e);
         }
     }
 
-    /** Renews the claim once more, to outdate copies taken while this process ran. Blocks for up to a second. */
+    /**
+     * Renews the claim a final time, to invalidate metadata copies taken while this process was running. Blocks for up
+     * to one second.
+     */
     @Override
     public void close() {
         if (held) {
@@ -233,7 +248,7 @@ public final class StorageClaim implements AutoCloseable {
         renewals.shutdown();
         try {
             if (!renewals.awaitTermination(CLOSE_MILLIS, TimeUnit.MILLISECONDS)) {
-                LOG.debug("The last renewal of the storage claim timed out");
+                LOG.debug("Final renewal of the storage claim timed out");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -31,38 +31,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes, syncs, lists and deletes the directories below the root. Each is made with its first chunk and deleted after its
- * last.
+ * Creates, syncs, lists and deletes directories under the storage root. A directory is created with its first chunk and
+ * deleted with its last.
  */
 final class Directories implements DirectoryWalk.Directories {
     private static final Logger LOG = LoggerFactory.getLogger(Directories.class);
     private static final int MAX_SYNCED = 10_000;
     private static final int ATTEMPTS = 10;
 
-    /** Names that are read at a time and kept for the next pages of a listing: about a megabyte. */
+    /** Number of names read at a time and cached for subsequent pages of a listing (about 1 MB). */
     static final int LISTED_NAMES = 20_000;
 
-    /** Most directories that names are kept of. */
+    /** Maximum number of directories with cached names. */
     private static final int MAX_LISTED = 16;
 
     private final Root root;
     private final FileOpener channels;
 
-    /** Directories whose names are known to be synced, together with the names of all directories above them. */
+    /** Directories whose own entries and ancestor entries have been synced. */
     private final Set<Path> synced = ConcurrentHashMap.newKeySet();
 
-    /** The next names in directories that are being listed. Without them, each page would read its whole directory. */
+    /** Cached names for listings in progress. Avoids reading the entire directory for each page. */
     private final Map<Path, AtomicReference<@Nullable Names>> listed = new ConcurrentHashMap<>();
 
     /**
      * Consecutive names in a directory, in ascending order.
      *
-     * @param after the names begin behind this one
-     * @param isRest whether no others follow
+     * @param after the exclusive lower bound
+     * @param isRest whether the batch reaches the end of the directory
      */
     private record Names(String after, List<String> names, boolean isRest) {
 
-        /** The next names after a given one; null if they have to be read. */
+        /** Returns the names after {@code last}, or null on a cache miss. */
         @Nullable
         List<String> next(String last, int max) {
             int found = Collections.binarySearch(names, last);
@@ -83,10 +83,11 @@ final class Directories implements DirectoryWalk.Directories {
     }
 
     /**
-     * Makes a file, and its directories if they are missing. {@link #syncNames} must follow.
+     * Creates a file and any missing parent directories. The caller must then call {@link #syncNames}.
      *
-     * @param making throws what the file system does if a file or directory is in the way or missing
-     * @throws StorageException ALREADY_EXISTS, or BAD_REQUEST if the name is a directory of another chunk, or the reverse
+     * @param making creates the file and propagates file system exceptions for existing or missing paths
+     * @throws StorageException ALREADY_EXISTS if the chunk exists, BAD_REQUEST if the name is a directory or has
+     *     another chunk as an ancestor
      */
     <T> T make(ChunkName chunk, Making<T> making) throws IOException {
         for (int attempt = 1; ; attempt++) {
@@ -95,7 +96,7 @@ final class Directories implements DirectoryWalk.Directories {
             } catch (FileAlreadyExistsException e) {
                 throw exists(chunk, e);
             } catch (NoSuchFileException e) {
-                // The directory may be deleted again by a worker that has just removed the last chunk in it.
+                // Retry, because another worker may delete the directory after removing its last chunk.
                 if (attempt == ATTEMPTS) {
                     throw e;
                 }
@@ -110,7 +111,7 @@ final class Directories implements DirectoryWalk.Directories {
         }
     }
 
-    /** Whether the system says for certain that there is no such file. */
+    /** Returns whether the file definitely does not exist. */
     boolean isAbsent(Path file, IOException e) {
         return e instanceof NoSuchFileException || isBelowAFile(file);
     }
@@ -130,7 +131,7 @@ final class Directories implements DirectoryWalk.Directories {
         return path(chunk.segments());
     }
 
-    /** The directory of a chunk. */
+    /** Returns the directory that contains a chunk. */
     Path directory(ChunkName chunk) {
         return path(chunk.directory());
     }
@@ -143,7 +144,7 @@ final class Directories implements DirectoryWalk.Directories {
         return path;
     }
 
-    /** Syncs the names in a directory. */
+    /** Syncs a directory's entries. */
     void sync(Path directory) throws IOException {
         sync(directory, channels);
     }
@@ -154,7 +155,7 @@ final class Directories implements DirectoryWalk.Directories {
         }
     }
 
-    /** Deletes the directories of a deleted chunk if they are empty. Those that cannot be deleted do no harm. */
+    /** Removes the empty parent directories of a deleted chunk. Failures are harmless and ignored. */
     void prune(ChunkName chunk) {
         Path directory = directory(chunk);
         while (directory != null && !directory.equals(root.path())) {
@@ -162,11 +163,11 @@ final class Directories implements DirectoryWalk.Directories {
             try {
                 Files.delete(directory);
             } catch (NoSuchFileException e) {
-                // Another worker was faster.
+                // Already deleted by another worker.
             } catch (DirectoryNotEmptyException e) {
                 return;
             } catch (IOException e) {
-                LOG.debug("{} is empty and could not be deleted", directory, e);
+                LOG.debug("Failed to delete empty directory {}", directory, e);
                 return;
             }
             directory = directory.getParent();
@@ -191,10 +192,10 @@ final class Directories implements DirectoryWalk.Directories {
         }
     }
 
-    /** The first names in a directory after a given one. */
+    /** Returns up to {@code max} names that sort after {@code after}. */
     private List<String> names(Path directory, String after, int max) throws IOException {
         if (after.isEmpty()) {
-            // A listing begins. It must find all that is there now, so it uses no names that were read before.
+            // A new listing must include all current files, so invalidate the cached names.
             listed.remove(directory);
         }
         if (listed.size() >= MAX_LISTED && !listed.containsKey(directory)) {
@@ -214,7 +215,7 @@ final class Directories implements DirectoryWalk.Directories {
         return next;
     }
 
-    /** Reads a directory for the first {@link #LISTED_NAMES} names after a given one. */
+    /** Scans a directory for the first {@link #LISTED_NAMES} names that sort after {@code after}. */
     private List<String> read(Path directory, String after) throws IOException {
         TreeSet<String> names = new TreeSet<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
@@ -230,7 +231,7 @@ final class Directories implements DirectoryWalk.Directories {
         } catch (NoSuchFileException e) {
             root.verify();
         } catch (NotDirectoryException e) {
-            LOG.debug("{} is a chunk, nothing can lie below it", directory, e);
+            LOG.debug("Cannot list {} because it is a chunk, not a directory", directory, e);
         } catch (DirectoryIteratorException e) {
             throw e.getCause();
         }
@@ -243,11 +244,11 @@ final class Directories implements DirectoryWalk.Directories {
             entries.add(new Entry(file.getFileName().toString(), attributes.isDirectory(), attributes.size()));
         } catch (NoSuchFileException e) {
             root.verify();
-            LOG.debug("{} was deleted while its directory was listed", file, e);
+            LOG.debug("File {} was deleted during listing", file, e);
         }
     }
 
-    /** Syncs the names of a chunk and of its directories. */
+    /** Syncs the directory entries of a chunk and its ancestors. */
     void syncNames(ChunkName chunk) throws IOException {
         Path directory = directory(chunk);
         sync(directory);
@@ -275,7 +276,7 @@ final class Directories implements DirectoryWalk.Directories {
                     throw exists(chunk, e);
                 }
             } catch (NoSuchFileException e) {
-                // The one above has just been deleted: the next attempt begins anew.
+                // The parent was deleted concurrently; the caller retries from the root.
                 return;
             }
         }
@@ -284,13 +285,12 @@ final class Directories implements DirectoryWalk.Directories {
     private StorageException exists(ChunkName chunk, IOException cause) {
         if (Files.isRegularFile(file(chunk))) {
             return new StorageException(
-                    Kind.ALREADY_EXISTS, "there is a chunk " + chunk.name() + " already; use another name", cause);
+                    Kind.ALREADY_EXISTS, "chunk " + chunk.name() + " already exists; use a different name", cause);
         }
         return new StorageException(
                 Kind.BAD_REQUEST,
-                "chunk " + chunk.name()
-                        + " cannot be created: its name is a directory of other chunks, or lies below another chunk ("
-                        + cause.getMessage() + "); use another name",
+                "cannot create chunk " + chunk.name() + ": the path is a directory, or a parent path is a chunk ("
+                        + cause.getMessage() + "); use a different name",
                 cause);
     }
 }

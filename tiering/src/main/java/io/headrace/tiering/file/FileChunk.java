@@ -15,7 +15,7 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A file that is being written. Each write opens it anew, so any number of chunks can be open without file handles. */
+/** A chunk file that is open for writing. Each write reopens the file, so idle chunks hold no file handles. */
 final class FileChunk implements OpenChunk {
     private static final Logger LOG = LoggerFactory.getLogger(FileChunk.class);
     private static final Set<StandardOpenOption> WRITE = Set.of(StandardOpenOption.WRITE);
@@ -23,16 +23,16 @@ final class FileChunk implements OpenChunk {
     private final Path file;
     private final FileOpener channels;
 
-    /** @param file exists */
+    /** @param file an existing file */
     FileChunk(Path file, FileOpener channels) {
         this.file = file;
         this.channels = channels;
     }
 
     /**
-     * Writes and syncs. If an NFS server has restarted meanwhile and the handle is stale, the write is repeated: these bytes
-     * are the only ones that were not synced. Any other failure is final: after a failed sync the system may have dropped
-     * the bytes, and a second sync would succeed without having written anything.
+     * Writes and syncs the bytes. If the handle is stale after an NFS server restart, the write is retried, which is
+     * safe because all earlier bytes are synced. Any other failure is permanent: after a failed sync the OS may have
+     * dropped the data, and a second sync would succeed without writing it.
      */
     @Override
     public void append(long offset, ByteBuf bytes) throws IOException {
@@ -42,7 +42,7 @@ final class FileChunk implements OpenChunk {
             if (!FileErrors.isStale(e)) {
                 throw e;
             }
-            LOG.info("The handle of {} is stale, opening the file again", file, e);
+            LOG.info("Reopening {} because its file handle is stale", file, e);
             write(offset, bytes);
         }
     }
@@ -70,26 +70,27 @@ final class FileChunk implements OpenChunk {
         protect(file);
     }
 
-    /** Notices when somebody else has shortened the file. */
+    /** Detects truncation of the file by another process. */
     private void checkLength(FileChannel channel, long written) throws IOException {
         long size = channel.size();
         if (size < written) {
             throw new StorageException(
                     Kind.CORRUPT,
-                    file + " has " + size + " of the " + written
-                            + " bytes that were written; find out who else writes there, and do not delete anything");
+                    file + " has " + size + " bytes, but " + written
+                            + " were written; check for other processes writing to the directory, and do not"
+                            + " delete any files");
         }
     }
 
     @Override
     public void close() {
-        // Nothing is held between writes.
+        // No resources are held between writes.
     }
 
     static void writeFully(FileChannel channel, long offset, ByteBuf bytes) throws IOException {
         long at = offset;
-        // Not with the buffer's own method: on a full disk that would write the next piece right behind one that was
-        // cut short.
+        // Avoid ByteBuf's channel write: on a full disk it would write the next component directly after a partially
+        // written one.
         for (ByteBuffer piece : bytes.nioBuffers(bytes.readerIndex(), bytes.readableBytes())) {
             while (piece.hasRemaining()) {
                 at += channel.write(piece, at);
@@ -97,10 +98,10 @@ final class FileChunk implements OpenChunk {
         }
     }
 
-    /** Protects a sealed chunk from being changed by mistake. Nothing relies on it. */
+    /** Guards a sealed chunk against accidental modification. Correctness does not depend on this. */
     static void protect(Path file) {
         if (!file.toFile().setReadOnly()) {
-            LOG.debug("{} cannot be made read-only", file);
+            LOG.debug("Failed to make {} read-only", file);
         }
     }
 }

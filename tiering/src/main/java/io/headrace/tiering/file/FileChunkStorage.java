@@ -28,9 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores chunks as files in a directory, of a local file system or of NFS; {@link Root} describes the layout. Files are
- * created exclusively. A chunk that is put at once is written to a temporary file, which is linked to its name when it is
- * complete.
+ * Stores chunks as files in a local or NFS directory; see {@link Root} for the layout. Files are created exclusively. A
+ * put writes a temporary file and hard-links it to the final name when it is complete.
  */
 public final class FileChunkStorage extends BlockingChunkStorage {
     private static final Logger LOG = LoggerFactory.getLogger(FileChunkStorage.class);
@@ -48,16 +47,16 @@ public final class FileChunkStorage extends BlockingChunkStorage {
     private final Directories directories;
 
     FileChunkStorage(Root root, FileOpener channels, StorageOptions options) {
-        super("the file system of " + root.path(), options);
+        super("the file system at " + root.path(), options);
         this.root = root;
         this.channels = channels;
         this.directories = new Directories(root, channels);
     }
 
     /**
-     * Opens a directory, or makes one. Blocks.
+     * Opens a storage directory, creating it if necessary. Blocks.
      *
-     * @throws StorageException BAD_REQUEST if the directory cannot be used, UNAVAILABLE if it cannot be reached
+     * @throws StorageException BAD_REQUEST if the directory is unsuitable, UNAVAILABLE if it is inaccessible
      */
     public static FileChunkStorage open(Path directory, StorageOptions options) {
         try {
@@ -128,7 +127,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
         try {
             BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
             if (attributes.isRegularFile()) {
-                // Verified although the file exists: it may be the marker of another directory.
+                // Verify the root even though the file exists, because the file may be another storage's marker.
                 root.verify();
                 return attributes.size();
             }
@@ -154,7 +153,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
         Path file = directories.file(chunk);
         try {
             if (Files.isRegularFile(file) && Files.size(file) > LargeFiles.PART_BYTES) {
-                // Its name goes first: nobody finds, or links to, a part of it.
+                // Rename first, so that a partially truncated file cannot be opened or linked.
                 Path unused = root.temporary();
                 Files.move(file, unused, StandardCopyOption.ATOMIC_MOVE);
                 directories.sync(directories.directory(chunk));
@@ -165,7 +164,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
             }
             directories.prune(chunk);
         } catch (DirectoryNotEmptyException e) {
-            LOG.debug("{} is no chunk", file, e);
+            LOG.debug("Skipping deletion of {} because it is not a chunk", file, e);
         } catch (IOException e) {
             if (!directories.isAbsent(file, e)) {
                 throw e;
@@ -193,7 +192,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
         });
     }
 
-    /** Whether an earlier attempt has completed this merge. */
+    /** Returns whether an earlier attempt completed this merge. */
     private boolean isMerged(ChunkName target, long total) throws IOException {
         try {
             return length(target) == total;
@@ -205,7 +204,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
         }
     }
 
-    /** The system copies, or shares the blocks if it can. */
+    /** Appends a source chunk. The OS copies the data, or shares the blocks where supported. */
     private void append(FileChannel into, ChunkName source, long length) throws IOException {
         try (FileChannel from = openForReading(source)) {
             if (from.size() < length) {
@@ -224,7 +223,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected void closeNow() {
-        // No file is open between two calls.
+        // No files remain open between calls.
     }
 
     @Override
@@ -237,7 +236,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
         void fill(FileChannel channel) throws IOException;
     }
 
-    /** Makes a chunk that becomes visible only when it is complete and synced. */
+    /** Creates a chunk that becomes visible only when it is complete and synced. */
     private void complete(ChunkName chunk, Filling filling) throws IOException {
         Path temporary = root.temporary();
         try {
@@ -245,7 +244,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
                 filling.fill(channel);
                 channel.force(true);
             }
-            // Checked when the file is there: it can be linked only within the file system that it was written to.
+            // Verifying after the write is sufficient, because a hard link cannot cross file systems.
             root.verify();
             FileChunk.protect(temporary);
             directories.make(chunk, file -> link(file, temporary));
@@ -259,7 +258,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
         try {
             return Files.createLink(file, temporary);
         } catch (FileAlreadyExistsException e) {
-            // An NFS server may have made the link, lost its answer, and been asked again.
+            // On NFS, a retransmitted request fails if the link was created but the response was lost.
             if (Files.isSameFile(file, temporary)) {
                 return file;
             }
@@ -284,12 +283,13 @@ public final class FileChunkStorage extends BlockingChunkStorage {
     private StorageException absent(ChunkName chunk) throws IOException {
         root.verify();
         return new StorageException(
-                Kind.NOT_FOUND, "there is no chunk " + chunk.name() + " in " + root.path() + "; check who deleted it");
+                Kind.NOT_FOUND,
+                "chunk " + chunk.name() + " does not exist in " + root.path()
+                        + "; check whether it was deleted externally");
     }
 
     private static StorageException beyond(ChunkName chunk, long wanted, long size) {
         return new StorageException(
-                Kind.INVALID_OFFSET,
-                "chunk " + chunk.name() + " has " + size + " bytes, not " + wanted + "; read no further than its end");
+                Kind.INVALID_OFFSET, "chunk " + chunk.name() + " has " + size + " bytes, expected at least " + wanted);
     }
 }

@@ -8,9 +8,11 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Translates exceptions of the file system. Java passes on the system's error as text only, in English by default. */
+/**
+ * Translates file system exceptions. Java exposes the OS error only as message text, which is in English by default.
+ */
 final class FileErrors {
-    /** A disk with less free space than this counts as full, whatever the text says. */
+    /** A disk with less free space than this is considered full, regardless of the error message. */
     private static final long FULL_BYTES = 64 << 10;
 
     private FileErrors() {}
@@ -19,25 +21,28 @@ final class FileErrors {
         if (isFull(e, root)) {
             return new StorageException(
                     Kind.FULL,
-                    what + " failed: there is no room left in " + root + " (" + e.getMessage()
-                            + "); add space, or shorten the retention of streams",
+                    what + " failed: no space left in " + root + " (" + e.getMessage()
+                            + "); add disk space or reduce stream retention",
                     e);
         }
         if (e instanceof AccessDeniedException) {
             return new StorageException(
                     Kind.UNAVAILABLE,
-                    what + " failed: access was denied to " + e.getMessage() + "; make the server's user the owner of "
+                    what + " failed: access denied to " + e.getMessage() + "; make the server's user the owner of "
                             + root,
                     e);
         }
         return new StorageException(
                 Kind.UNAVAILABLE,
-                what + " failed (" + e + "); its outcome is unknown. Check the file system of " + root
-                        + ", and try again",
+                what + " failed (" + e + ") and the outcome is unknown; check the file system at " + root
+                        + " and retry",
                 e);
     }
 
-    /** Whether an NFS server no longer knows the file handle, after a restart for example. The file may still be there. */
+    /**
+     * Returns whether the error is a stale NFS file handle, for example after a server restart. The file may still
+     * exist.
+     */
     static boolean isStale(IOException e) {
         return says(e, "Stale");
     }

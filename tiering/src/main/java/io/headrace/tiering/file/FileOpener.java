@@ -7,7 +7,7 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.util.Set;
 
-/** Opens files. An interface, so that tests can simulate a disk that fills up, hangs or loses its handles. */
+/** Opens files. Tests replace it to simulate full disks, hung I/O and stale handles. */
 @FunctionalInterface
 interface FileOpener {
     FileOpener REAL = FileChannel::open;

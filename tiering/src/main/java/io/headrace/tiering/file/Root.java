@@ -20,12 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The root directory of the chunks. The marker file {@value Marker#NAME} distinguishes it from the empty directory that is
- * left when a file system is not mounted. If the marker is missing or another one, chunks are unavailable, never absent.
+ * The root directory of a file storage. The marker file {@value Marker#NAME} distinguishes it from the empty mount
+ * point of an unmounted file system. If the marker is missing or has changed, chunks are reported as unavailable, never
+ * as missing.
  *
  * <pre>
  * .headrace-chunks     the marker
- * .temporary/          files that are being made, each to be linked to its name when it is complete
+ * .temporary/          incomplete files, hard-linked to their final names on completion
  * a/b/c                the chunk a/b/c, segments escaped
  * </pre>
  */
@@ -36,7 +37,7 @@ final class Root {
 
     private final Path directory;
 
-    /** The identity in the marker when the directory was opened; empty before. */
+    /** The identity read from the marker on opening; empty until then. */
     private String identity = "";
 
     private Root(Path directory) {
@@ -44,9 +45,9 @@ final class Root {
     }
 
     /**
-     * Opens a directory of chunks, or makes one of an empty or missing directory.
+     * Opens a storage root, initializing the directory if it is empty or missing.
      *
-     * @throws StorageException BAD_REQUEST if something else lies there
+     * @throws StorageException BAD_REQUEST if the directory contains unrelated files
      */
     static Root open(Path directory) throws IOException {
         makeDirectories(directory);
@@ -64,7 +65,7 @@ final class Root {
         return root;
     }
 
-    /** Makes a directory and those above it that are missing, and syncs their names. */
+    /** Creates a directory and any missing parents, and syncs their directory entries. */
     private static void makeDirectories(Path directory) throws IOException {
         Path parent = directory.toAbsolutePath().getParent();
         if (parent == null || Files.isDirectory(directory)) {
@@ -79,28 +80,28 @@ final class Root {
         return directory;
     }
 
-    /** A name for a file that is being made. */
+    /** Returns a unique path for a temporary file. */
     Path temporary() {
         return temporaryDirectory().resolve(UUID.randomUUID().toString());
     }
 
     /**
-     * Checks that this is still the directory that was opened. To be called before a chunk is reported as absent, and before
-     * anything is made. A marker alone proves nothing: a server that was started before the file system was mounted may have
-     * marked the directory below it.
+     * Verifies that the directory still has its original identity. Must be called before reporting a chunk as missing
+     * and before creating a file. The presence of a marker is not sufficient: a server started before the file system
+     * was mounted may have written one to the mount point.
      *
-     * @throws StorageException UNAVAILABLE if this is not the directory that was opened
+     * @throws StorageException UNAVAILABLE if the identity does not match
      */
     void verify() throws IOException {
         if (identity.isEmpty() || !marked().equals(identity)) {
             throw new StorageException(
                     Kind.UNAVAILABLE,
                     marker() + " is missing or belongs to another storage, so the chunks in " + directory
-                            + " are unavailable; mount the file system again");
+                            + " are unavailable; remount the file system");
         }
     }
 
-    /** The identity in the marker; empty if there is none. */
+    /** Reads the identity from the marker. Returns an empty string if the marker is missing. */
     private String marked() throws IOException {
         try {
             return Marker.identity(Files.readAllBytes(marker()), directory.toString());
@@ -123,7 +124,7 @@ final class Root {
         }
     }
 
-    /** Writes the marker. It is synced before anything else is, since without it nothing can be read. */
+    /** Writes and syncs the marker. It must be durable first, because chunks are unreadable without it. */
     private void mark() throws IOException {
         Path complete = temporary();
         try (FileChannel channel =
@@ -133,15 +134,15 @@ final class Root {
             Files.createLink(marker(), complete);
             Directories.sync(directory, FileOpener.REAL);
         } catch (FileAlreadyExistsException e) {
-            LOG.debug("Another process has just marked {}", directory, e);
+            LOG.debug("Marker in {} was created concurrently by another process", directory, e);
         } finally {
             Files.delete(complete);
         }
     }
 
     /**
-     * Checks that there are hard links. A chunk that is put at once needs one: only a link is atomic and never replaces a
-     * file.
+     * Verifies that hard links are supported. A put requires them, because only linking is atomic and never replaces an
+     * existing file.
      */
     private void probeLinks() throws IOException {
         Path file = temporary();
@@ -164,17 +165,18 @@ final class Root {
     private StorageException noLinks(Exception e) {
         return new StorageException(
                 Kind.BAD_REQUEST,
-                "the file system of " + directory + " has no hard links (" + e.getMessage() + "); use another one",
+                "the file system at " + directory + " does not support hard links (" + e.getMessage()
+                        + "); use a different file system",
                 e);
     }
 
-    /** Deletes temporary files that a process left behind more than a day ago. */
+    /** Deletes abandoned temporary files that are more than a day old. */
     private void dropLeftBehind() throws IOException {
         Instant old = Instant.now().minus(LEFT_BEHIND);
         try (DirectoryStream<Path> files = Files.newDirectoryStream(temporaryDirectory())) {
             for (Path file : files) {
                 if (isOlder(file, old)) {
-                    LOG.info("Deleting {}, which a process has left unfinished", file);
+                    LOG.info("Deleting abandoned temporary file {}", file);
                     Files.deleteIfExists(file);
                 }
             }
@@ -185,7 +187,7 @@ final class Root {
         try {
             return Files.getLastModifiedTime(file).toInstant().isBefore(old);
         } catch (NoSuchFileException e) {
-            LOG.trace("Another process has just finished with {}", file, e);
+            LOG.trace("Temporary file {} was already removed by another process", file, e);
             return false;
         }
     }

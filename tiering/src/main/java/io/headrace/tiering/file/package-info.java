@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Chunks as files of a local file system or of NFS. Everything runs on the storage's workers and may block; nothing is
- * acknowledged that has not been synced, file and directory.
+ * Stores chunks as files on a local file system or NFS. All code runs on the storage's worker threads and may block.
+ * Operations are acknowledged only after the file and its directory have been synced.
  */
 @NullMarked
 package io.headrace.tiering.file;

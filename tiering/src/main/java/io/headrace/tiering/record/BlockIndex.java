@@ -9,14 +9,17 @@ import io.netty.buffer.Unpooled;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The stored position of each block of a chunk, or of its first blocks. Not thread-safe: a shared index is never modified. */
+/**
+ * Maps a chunk's blocks to their stored positions. May cover only a prefix of the chunk. Not thread-safe; an index must
+ * not be modified once shared.
+ */
 final class BlockIndex {
     private long[] starts = new long[1];
     private int blocks;
     private long length;
     private long storedLength;
 
-    /** The index of a chunk with one record per block. */
+    /** Creates the index for a chunk with one record per block. */
     static BlockIndex regular(long length) {
         BlockIndex index = new BlockIndex();
         while (index.length < length) {
@@ -25,7 +28,7 @@ final class BlockIndex {
         return index;
     }
 
-    /** Decodes the contents record that is stored at a position; null if it is invalid. */
+    /** Decodes the contents record stored at the given position. Returns null if it is invalid. */
     static @Nullable BlockIndex decode(RecordFormat format, ByteBuf record, long position) {
         RecordFormat.Header header = format.parse(RecordFormat.CONTENTS, record, 0);
         if (header == null
@@ -53,7 +56,7 @@ final class BlockIndex {
         return Unpooled.wrappedBuffer(format.header(RecordFormat.CONTENTS, length, body), body);
     }
 
-    /** Adds the next record. Blocks before it whose records are all damaged become empty. */
+    /** Adds the next record. Preceding blocks without an intact record are indexed as empty. */
     void add(long position, long offset, int bytes) {
         while (blocks <= offset / BLOCK_BYTES) {
             if (blocks == starts.length) {
@@ -74,17 +77,17 @@ final class BlockIndex {
         return copy;
     }
 
-    /** Position of a block's first record; beyond the last block, the end of the last record. */
+    /** Returns the position of a block's first record, or the end of the last record if the block is not indexed. */
     long start(int block) {
         return block < blocks ? starts[block] : storedLength;
     }
 
-    /** Bytes of data that the index covers. */
+    /** Returns the number of data bytes that the index covers. */
     long length() {
         return length;
     }
 
-    /** Position after the last data record. */
+    /** Returns the position after the last data record. */
     long storedLength() {
         return storedLength;
     }

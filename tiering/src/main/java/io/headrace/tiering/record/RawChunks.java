@@ -11,14 +11,14 @@ import java.io.IOException;
 public interface RawChunks {
     StorageTraits traits();
 
-    /** Whether a read into many small buffers costs about as much as a read into one. */
+    /** Returns whether a scattering read into many small buffers is about as fast as a read into one buffer. */
     boolean scattersReads();
 
     void put(ChunkName chunk, ByteBuf bytes) throws IOException;
 
     OpenChunk create(ChunkName chunk) throws IOException;
 
-    /** Fills the buffer. Reports damage as a {@code StorageException}. */
+    /** Fills the buffer. Reports corrupt or missing data as a {@code StorageException}. */
     void read(ChunkName chunk, long position, ByteBuf into);
 
     long length(ChunkName chunk) throws IOException;

@@ -14,16 +14,16 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Writes, reads and joins the checksummed chunks of one storage. Thread-safe. */
+/** Writes, reads and merges the checksummed chunks of one storage. Thread-safe. */
 public final class RecordChunks {
-    /** The index of a chunk of 128 MiB takes 4 KiB. */
+    /** The index for a 128 MiB chunk takes 4 KiB. */
     private static final int CACHED_INDEXES = 1_024;
 
     private static final int COPY_BYTES = 4 << 20;
 
     private final RawChunks raw;
 
-    /** In order of last use. Guarded by this. */
+    /** LRU cache. Guarded by this. */
     private final Map<String, BlockIndex> indexes = new LinkedHashMap<>(16, 0.75f, true);
 
     public RecordChunks(RawChunks raw) {
@@ -42,7 +42,7 @@ public final class RecordChunks {
         cache(chunk, index);
     }
 
-    /** Creates a chunk to append to. Offsets and lengths of the result count data only. */
+    /** Creates a chunk for appending. Its offsets and lengths exclude record headers. */
     public OpenChunk create(ChunkName chunk) throws IOException {
         return new Writer(chunk, raw.create(chunk));
     }
@@ -81,7 +81,8 @@ public final class RecordChunks {
                 reader.read(known.length() >= end ? known : load(chunk, reader, known.copy(), end), offset, into);
                 return;
             } catch (StorageException e) {
-                // Only a fresh index proves damage: the file may have been truncated or restored since.
+                // Confirm corruption with a fresh index: the file may have been truncated or restored since it was
+                // indexed.
                 if (!e.isDamage()) {
                     throw e;
                 }
@@ -100,16 +101,16 @@ public final class RecordChunks {
         try {
             reader.scan(scanned, length, size);
         } finally {
-            // A scan that misses its deadline continues here on the next attempt.
+            // Cache partial progress, so that a scan that times out resumes on the next attempt.
             cache(chunk, scanned);
         }
         return scanned;
     }
 
     /**
-     * Copies checksummed chunks into a new one, verifying every byte. The sources remain.
+     * Copies checksummed chunks into a new chunk, verifying every byte. The sources are kept.
      *
-     * @throws StorageException ALREADY_EXISTS if an earlier attempt has left an incomplete target
+     * @throws StorageException ALREADY_EXISTS if an earlier attempt left an incomplete target
      */
     public void merge(ChunkName target, List<ChunkName> sources, List<Long> lengths) throws IOException {
         long total = lengths.stream().mapToLong(Long::longValue).sum();
@@ -149,7 +150,7 @@ public final class RecordChunks {
         }
     }
 
-    /** Whether an earlier attempt has completed the merge. */
+    /** Returns whether an earlier attempt completed the merge. */
     private boolean isMerged(ChunkName target, long total) throws IOException {
         long size;
         try {
@@ -165,7 +166,8 @@ public final class RecordChunks {
         if (contents == null || contents.length() != total) {
             throw new StorageException(
                     StorageException.Kind.ALREADY_EXISTS,
-                    "chunk " + target.name() + " is left from an interrupted merge; delete it and use another name");
+                    "chunk " + target.name()
+                            + " is left over from an interrupted merge; delete it and use a different name");
         }
         return true;
     }

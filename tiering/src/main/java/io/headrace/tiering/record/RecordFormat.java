@@ -25,7 +25,7 @@ final class RecordFormat {
             return offset + length;
         }
 
-        /** Whether the buffer has this record's intact body at the index. */
+        /** Returns whether the buffer contains this record's intact body at the given index. */
         boolean matches(ByteBuf buffer, int index) {
             return length <= buffer.capacity() - index && checksum == crc(new CRC32C(), buffer, index, length);
         }
@@ -45,7 +45,9 @@ final class RecordFormat {
         return header.writeInt(headerChecksum(header, 0));
     }
 
-    /** Decodes the header at an index; null unless it is an intact header of this chunk and type. */
+    /**
+     * Decodes the header at the given index. Returns null if it is corrupt or belongs to another chunk or record type.
+     */
     @Nullable
     Header parse(int type, ByteBuf buffer, int index) {
         if (buffer.getByte(index) != VERSION || buffer.getByte(index + 1) != type) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Locates and verifies the records of one chunk. */
 final class RecordReader {
-    /** Holds the contents of a chunk of almost 2 GiB. Larger chunks are scanned. */
+    /** Fits the contents record for chunks of up to almost 2 GiB. Larger chunks are scanned. */
     private static final int TAIL_BYTES = 64 << 10;
 
     private static final int SCAN_BYTES = 256 << 10;
@@ -25,7 +25,7 @@ final class RecordReader {
     /** After a record of this size, a scan expects another large one and reads only its header. */
     private static final int LARGE_RECORD_BYTES = 64 << 10;
 
-    /** Size of a block of one-byte records. A block that appears larger is followed by a damaged region. */
+    /** Stored size of a block of one-byte records. A block that appears larger is followed by a corrupt region. */
     private static final int MAX_STORED_BYTES = BLOCK_BYTES * (1 + HEADER_BYTES);
 
     /**
@@ -45,7 +45,7 @@ final class RecordReader {
         this.format = new RecordFormat(chunk);
     }
 
-    /** Reads the contents record of a chunk with this stored size; null if it is absent or damaged. */
+    /** Reads the contents record of a chunk with the given stored size. Returns null if it is missing or corrupt. */
     @Nullable
     BlockIndex contents(long size) {
         if (size < HEADER_BYTES + Integer.BYTES) {
@@ -112,7 +112,7 @@ final class RecordReader {
         into.writerIndex(into.writerIndex() + length);
     }
 
-    /** Fills the start of a buffer with one read of the storage, and returns the number of bytes. */
+    /** Fills the start of a buffer with a single storage read, and returns the number of bytes filled. */
     private int readBlocks(BlockIndex index, long offset, ByteBuf into) {
         int first = (int) (offset / BLOCK_BYTES);
         int last = (int) ((offset + into.capacity() - 1) / BLOCK_BYTES);
@@ -148,7 +148,10 @@ final class RecordReader {
         }
     }
 
-    /** Adds buffers for one block to a read. A block of a single record goes straight to its target, without a copy. */
+    /**
+     * Adds the buffers for one block to a scattering read. A single-record block is read directly into its target,
+     * avoiding a copy.
+     */
     private static Part scatter(long offset, ByteBuf target, int storedBytes, CompositeByteBuf read) {
         boolean inPlace = offset % BLOCK_BYTES == 0 && storedBytes == HEADER_BYTES + target.capacity();
         ByteBuf stored = inPlace ? Unpooled.wrappedBuffer(new byte[HEADER_BYTES]) : allocate(storedBytes);

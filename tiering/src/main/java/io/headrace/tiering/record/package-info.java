@@ -1,9 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 /**
- * End-to-end checksums for chunks, in the same format on every storage. All code runs on the storage's workers and may block.
+ * End-to-end checksums for chunks, in the same format on every backend. All code runs on the storage's worker threads
+ * and may block.
  *
- * <p>A chunk whose name ends with {@link io.headrace.tiering.ChunkName#CHECKSUM_SUFFIX} is a sequence of records. The name alone
- * selects the format, so no damage can make such a chunk pass for one without checksums. Numbers are big-endian:
+ * <p>A chunk whose name ends with {@link io.headrace.tiering.ChunkName#CHECKSUM_SUFFIX} is a sequence of records. The
+ * name alone selects the format, so corruption cannot disable verification. Numbers are big-endian:
  *
  * <pre>
  * record     u8 version (1) | u8 type | i64 offset | i32 body length | i32 CRC32C of the body
@@ -13,9 +14,9 @@
  *            per block: i64 position of its first record | i32 size of this whole record
  * </pre>
  *
- * <p>Because the header checksum covers name and offset, an intact record of another chunk or another place is rejected. A chunk
- * without valid contents, as after a crash, is scanned when it is read. A damaged record does not affect the others: the reader
- * searches for the next valid header.
+ * <p>Because the header checksum covers the name and offset, an intact record from another chunk or position is
+ * rejected. A chunk without a valid contents record, for example after a crash, is scanned when it is read. A corrupt
+ * record does not affect the others: the reader searches for the next valid header.
  */
 @NullMarked
 package io.headrace.tiering.record;

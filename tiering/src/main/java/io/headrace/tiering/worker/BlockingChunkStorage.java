@@ -30,15 +30,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Base class of storages whose operations block. For each public method a subclass implements one of the same name, which a
- * worker calls with checked arguments; it returns the answer or throws. {@link #failure} translates an {@link IOException}.
+ * Base class for backends with blocking I/O. For each public operation, a subclass implements a blocking method of the
+ * same name, which runs on a worker with validated arguments and returns the result or throws. {@link #failure}
+ * translates {@link IOException}s.
  *
- * <p>When the deadline of an operation passes, its worker is interrupted. Implementations should return then if they can.
+ * <p>When an operation's deadline expires, its worker is interrupted. Implementations should then return as soon as
+ * possible.
  */
 public abstract class BlockingChunkStorage implements ChunkStorage {
     private static final Logger LOG = LoggerFactory.getLogger(BlockingChunkStorage.class);
     private static final int MAX_LIMIT = 1_000;
-    /** Most bytes that a merge may hold in memory; a storage that needs more has to go in steps. */
+    /** Maximum memory that a merge may use. Larger merges must proceed incrementally. */
     private static final int MERGE_BYTES = 16 << 20;
 
     private final String storage;
@@ -47,9 +49,9 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
     private final Set<Handle> handles = ConcurrentHashMap.newKeySet();
 
     /**
-     * Makes a storage with workers, which do not run yet.
+     * Creates a storage. Worker threads are started on demand.
      *
-     * @param storage names the storage in messages
+     * @param storage the storage name used in messages
      */
     protected BlockingChunkStorage(String storage, StorageOptions options) {
         this(storage, options, Timer.real());
@@ -60,16 +62,16 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
         this.operations = new Operations(storage, options, timer);
     }
 
-    /** Creates a chunk with all its bytes, synced, whole or not at all. */
+    /** Atomically and durably creates a chunk with the given contents. */
     protected abstract void put(ChunkName chunk, ByteBuf bytes) throws IOException;
 
-    /** Creates an empty chunk. Where bytes can be read before it is sealed, its name is synced. */
+    /** Creates an empty chunk. Backends that allow reads before sealing must sync its directory entry. */
     protected abstract OpenChunk create(ChunkName chunk) throws IOException;
 
-    /** Reads as many bytes as a buffer has room for. */
+    /** Fills the writable bytes of a buffer. */
     protected abstract void read(ChunkName chunk, long offset, ByteBuf into) throws IOException;
 
-    /** Length of a chunk, NOT_FOUND if the storage says for certain that there is none. */
+    /** Returns the chunk length. Fails with NOT_FOUND only if the chunk definitely does not exist. */
     protected abstract long length(ChunkName chunk) throws IOException;
 
     protected abstract long seal(ChunkName chunk) throws IOException;
@@ -79,31 +81,31 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
     /**
      * Lists a page of chunks.
      *
-     * @param prefix escaped segments
+     * @param prefix the escaped path segments
      */
     protected abstract ChunkPage list(List<String> prefix, @Nullable String from, int limit) throws IOException;
 
     /**
-     * Joins chunks of one directory.
+     * Merges chunks in the same directory.
      *
-     * @param lengths of the slices of the sources
+     * @param lengths the number of bytes to take from each source
      */
     protected abstract void merge(ChunkName target, List<ChunkName> sources, List<Long> lengths) throws IOException;
 
-    /** Whether a read into many small buffers costs about as much as a read into one. */
+    /** Returns whether a scattering read into many small buffers is about as fast as a read into one buffer. */
     protected boolean scattersReads() {
         return false;
     }
 
-    /** Closes what the storage holds, after its workers have stopped. */
+    /** Releases backend resources after the workers have stopped. */
     protected abstract void closeNow();
 
-    /** Translates an exception of the storage into one of the port. */
+    /** Translates a backend exception into a {@link StorageException}. */
     protected abstract StorageException failure(String what, IOException cause);
 
     @Override
     public final void identity(CallbackExecutor executor, Callback<String> identity) {
-        submit("asking " + storage + " for its identity", executor, identity, () -> {
+        submit("reading the identity of " + storage, executor, identity, () -> {
             try {
                 return readMarker();
             } catch (StorageException e) {
@@ -134,7 +136,7 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
         try {
             put(Marker.CHUNK, Unpooled.wrappedBuffer(Marker.make()));
         } catch (StorageException e) {
-            // Somebody else may have done so at the same time.
+            // Another client may have created the marker concurrently.
             if (e.kind() != Kind.ALREADY_EXISTS) {
                 throw e;
             }
@@ -144,7 +146,7 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
     @Override
     public final void put(String chunk, ByteBuf bytes, CallbackExecutor executor, Callback<Done> put) {
         submit(
-                "putting chunk " + chunk,
+                "writing chunk " + chunk,
                 OperationWeight.of(bytes.readableBytes()),
                 executor,
                 put,
@@ -180,7 +182,7 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
     @Override
     public final void read(String chunk, long offset, ByteBuf into, CallbackExecutor executor, Callback<ByteBuf> read) {
         int length = into.writableBytes();
-        String what = "reading " + length + " bytes at " + offset + " of chunk " + chunk;
+        String what = "reading " + length + " bytes at offset " + offset + " of chunk " + chunk;
         submit(
                 what,
                 OperationWeight.of(length),
@@ -188,7 +190,7 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
                 read,
                 () -> {
                     if (offset < 0 || length < 1 || offset > Long.MAX_VALUE - length) {
-                        throw bad(what + " is impossible; ask for at least one byte at an offset that is not negative");
+                        throw bad(what + " failed: length must be positive and offset must not be negative");
                     }
                     ChunkName name = ChunkName.of(chunk);
                     if (name.hasChecksums()) {
@@ -204,7 +206,7 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
 
     @Override
     public final void length(String chunk, CallbackExecutor executor, Callback<Long> length) {
-        submit("asking for the length of chunk " + chunk, executor, length, () -> length(ChunkName.of(chunk)));
+        submit("reading the length of chunk " + chunk, executor, length, () -> length(ChunkName.of(chunk)));
     }
 
     @Override
@@ -223,9 +225,9 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
     @Override
     public final void list(
             String prefix, @Nullable String from, int limit, CallbackExecutor executor, Callback<ChunkPage> listed) {
-        submit("listing chunks of " + prefix, executor, listed, () -> {
+        submit("listing chunks under " + prefix, executor, listed, () -> {
             if (limit < 1 || limit > MAX_LIMIT) {
-                throw bad("a page cannot have " + limit + " chunks; ask for 1 to " + MAX_LIMIT);
+                throw bad("page size must be between 1 and " + MAX_LIMIT + ", got " + limit);
             }
             return list(ChunkName.ofPrefix(prefix), from, limit);
         });
@@ -255,18 +257,18 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
         for (ChunkSlice source : sources) {
             ChunkName name = ChunkName.of(source.chunk());
             if (!seen.add(name) || !name.directory().equals(into.directory()) || source.length() < 0) {
-                throw bad("chunk " + source.chunk() + " cannot be merged into " + target
-                        + "; give different chunks of one directory, and no negative length");
+                throw bad("cannot merge chunk " + source.chunk() + " into " + target
+                        + ": chunks must be distinct and in the same directory, and lengths must not be negative");
             }
             if (name.hasChecksums() != into.hasChecksums()) {
-                throw bad("chunk " + source.chunk() + " cannot be merged into " + target
+                throw bad("cannot merge chunk " + source.chunk() + " into " + target
                         + ": only one of them has checksums");
             }
             names.add(name);
             lengths.add(source.length());
         }
         if (names.isEmpty()) {
-            throw bad("nothing was given to merge into " + target + "; give at least one chunk");
+            throw bad("merge into " + target + " requires at least one source chunk");
         }
         if (into.hasChecksums()) {
             records.merge(into, names, lengths);
@@ -304,14 +306,15 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
         operations.submit(new Operation<>(what, load, executor, callback, translated, discard, release));
     }
 
-    /** What {@link #inBackground} runs. */
+    /** A task for {@link #inBackground}. */
     protected interface Task {
         void run() throws IOException;
     }
 
-    /** Runs a task that nobody waits for, within the same bounds as all other operations. */
+    /** Submits a best-effort background task, subject to the same limits as other operations. */
     protected final void inBackground(String what, Task task) {
-        Callback<Done> unheard = Callback.of(done -> {}, failure -> LOG.debug("Left out: {}", failure.getMessage()));
+        Callback<Done> unheard =
+                Callback.of(done -> {}, failure -> LOG.debug("Background task failed: {}", failure.getMessage()));
         submit(what, Runnable::run, unheard, () -> {
             task.run();
             return Done.DONE;

@@ -9,7 +9,10 @@ import io.headrace.tiering.StorageException.Kind;
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
-/** A writer over an {@link OpenChunk}. Its fields belong to the caller's executor, the chunk to the workers. */
+/**
+ * A writer backed by an {@link OpenChunk}. Its fields are confined to the caller's executor; only workers access the
+ * chunk.
+ */
 final class BlockingWriter implements ChunkWriter {
     private final BlockingChunkStorage storage;
     private final String chunk;
@@ -19,7 +22,7 @@ final class BlockingWriter implements ChunkWriter {
     private long length;
     private boolean busy;
 
-    /** The failure of every further call; null while calls are accepted. */
+    /** The error reported for all further calls, or null while the writer is usable. */
     private @Nullable StorageException ended;
 
     BlockingWriter(BlockingChunkStorage storage, String chunk, Handle handle, CallbackExecutor executor) {
@@ -42,14 +45,14 @@ final class BlockingWriter implements ChunkWriter {
     @Override
     public void write(long offset, ByteBuf bytes, Callback<Long> written) {
         int count = bytes.readableBytes();
-        String what = "writing " + count + " bytes at " + offset + " to chunk " + chunk;
+        String what = "writing " + count + " bytes at offset " + offset + " to chunk " + chunk;
         StorageException refused = refusal(what);
         if (refused == null && offset != length) {
             refused = new StorageException(
-                    Kind.INVALID_OFFSET, what + " is impossible: it ends at " + length + "; write there");
+                    Kind.INVALID_OFFSET, what + " failed: offset must equal the chunk length " + length);
         }
         if (refused == null && count == 0) {
-            refused = new StorageException(Kind.BAD_REQUEST, what + " does nothing; write at least one byte");
+            refused = new StorageException(Kind.BAD_REQUEST, what + " failed: buffer must not be empty");
         }
         if (refused != null) {
             bytes.release();
@@ -119,8 +122,7 @@ final class BlockingWriter implements ChunkWriter {
 
     @Override
     public void close() {
-        end(new StorageException(
-                Kind.BAD_REQUEST, "the writer of chunk " + chunk + " is closed; write to another chunk"));
+        end(new StorageException(Kind.BAD_REQUEST, "writer for chunk " + chunk + " is closed; write to another chunk"));
     }
 
     private void end(StorageException failure) {
@@ -133,7 +135,7 @@ final class BlockingWriter implements ChunkWriter {
     private @Nullable StorageException refusal(String what) {
         if (busy) {
             return new StorageException(
-                    Kind.BAD_REQUEST, what + " came before the answer to the last call; wait for that");
+                    Kind.BAD_REQUEST, what + " was rejected: the previous call is still in progress");
         }
         if (ended == null) {
             return null;
@@ -142,8 +144,8 @@ final class BlockingWriter implements ChunkWriter {
                 ? ended
                 : new StorageException(
                         ended.kind(),
-                        what + " was not tried after an earlier failure; put the rest into another chunk. It was: "
-                                + ended.getMessage(),
+                        what + " was not attempted because of an earlier failure (" + ended.getMessage()
+                                + "); write the remaining data to another chunk",
                         ended);
     }
 

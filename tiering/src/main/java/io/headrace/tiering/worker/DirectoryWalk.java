@@ -12,16 +12,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists chunks that lie in a tree of directories, page by page, in the order of their escaped segments. A page continues
- * after the name of the last chunk of the page before, so a walk keeps nothing for the next page.
+ * Lists the chunks in a directory tree page by page, ordered by escaped path segments. Each page resumes after the last
+ * chunk name of the previous page, so no state is kept between pages.
  */
 public final class DirectoryWalk {
 
     /**
-     * An entry of a directory.
+     * A directory entry.
      *
-     * @param name an escaped segment, or the name of a file that is no chunk
-     * @param length of a file
+     * @param name an escaped path segment, or the name of an unrelated file
+     * @param length the file length
      */
     public record Entry(String name, boolean isDirectory, long length) {}
 
@@ -29,12 +29,12 @@ public final class DirectoryWalk {
     public interface Directories {
 
         /**
-         * The next entries of a directory, in the order of {@link String#compareTo}.
+         * Returns the next entries of a directory, in {@link String#compareTo} order.
          *
-         * @param directory escaped segments from the root
-         * @param after names must be greater than this; empty for the first ones
-         * @param max of entries; fewer mean that there are no more
-         * @return empty if there is no such directory
+         * @param directory the escaped path segments, relative to the root
+         * @param after the exclusive lower bound for names; empty to start at the beginning
+         * @param max the maximum number of entries; a shorter result marks the end of the directory
+         * @return the entries, or an empty list if the directory does not exist
          */
         List<Entry> entries(List<String> directory, String after, int max) throws IOException;
     }
@@ -51,10 +51,10 @@ public final class DirectoryWalk {
     }
 
     /**
-     * One page.
+     * Lists one page.
      *
-     * @param prefix escaped segments
-     * @param from the name of the chunk to go on after, or null
+     * @param prefix the escaped path segments
+     * @param from the chunk name to resume after, or null for the first page
      */
     public static ChunkPage page(Directories directories, List<String> prefix, @Nullable String from, int limit)
             throws IOException {
@@ -72,14 +72,15 @@ public final class DirectoryWalk {
                 || !segments.subList(0, prefix.size()).equals(prefix)) {
             throw new StorageException(
                     Kind.BAD_REQUEST,
-                    "\"" + from + "\" is not from a page of this listing; pass on what the page before returned");
+                    "invalid listing cursor \"" + from + "\"; use the cursor returned with the previous page");
         }
         return segments.subList(prefix.size(), segments.size());
     }
 
     /**
-     * @param names path of the directory, unescaped, with a {@code /} at its end unless it is empty
-     * @param cursor the last chunk below this directory that has been listed, as segments from here; empty if none has
+     * @param names the unescaped directory path, with a trailing {@code /} unless it is empty
+     * @param cursor the relative path segments of the last chunk listed under this directory, or empty if none was
+     *     listed
      */
     private void visit(List<String> directory, String names, List<String> cursor) throws IOException {
         String after = "";

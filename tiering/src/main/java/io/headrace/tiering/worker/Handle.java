@@ -8,8 +8,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Lets one worker at a time use an {@link OpenChunk}, and closes the chunk once: at once if no worker uses it, else when
- * that worker comes back, however late.
+ * Gives one worker at a time access to an {@link OpenChunk} and closes the chunk exactly once: immediately if it is
+ * idle, otherwise when the worker returns.
  */
 final class Handle {
     private final OpenChunk open;
@@ -21,7 +21,7 @@ final class Handle {
 
     private boolean retired;
 
-    /** @param all handles of the storage, among them this one until it is closed; thread-safe */
+    /** @param all the storage's thread-safe set of open handles, which contains this handle until it is closed */
     Handle(OpenChunk open, Executor workers, Set<Handle> all) {
         this.open = open;
         this.workers = workers;
@@ -29,17 +29,17 @@ final class Handle {
         all.add(this);
     }
 
-    /** What a worker does with the chunk. */
+    /** An action on the open chunk. */
     interface Use {
         void with(OpenChunk open) throws IOException;
     }
 
-    /** Uses the chunk. To be called on a worker. */
+    /** Runs an action on the chunk. Must be called on a worker. */
     void use(Use use) throws IOException {
         synchronized (this) {
             if (retired) {
                 throw new StorageException(
-                        StorageException.Kind.BAD_REQUEST, "the writer was closed; write to another chunk");
+                        StorageException.Kind.BAD_REQUEST, "writer is closed; write to another chunk");
             }
             inUse = true;
         }
@@ -57,7 +57,7 @@ final class Handle {
         }
     }
 
-    /** Has a worker close the chunk as soon as nobody uses it. Never blocks. */
+    /** Closes the chunk on a worker as soon as it is idle. Never blocks. */
     void retire() {
         if (!markRetired()) {
             return;
@@ -65,11 +65,11 @@ final class Handle {
         try {
             workers.execute(this::close);
         } catch (RejectedExecutionException e) {
-            // The storage is being closed, and closes what is left itself.
+            // The storage is shutting down and closes the remaining chunks itself.
         }
     }
 
-    /** Closes the chunk on this thread unless a worker is stuck in it. */
+    /** Closes the chunk on the calling thread, unless a worker is still using it. */
     void closeNow() {
         markRetired();
         synchronized (this) {
@@ -80,7 +80,7 @@ final class Handle {
         close();
     }
 
-    /** Marks the chunk as no longer needed. Returns whether the caller has to close it now. */
+    /** Marks the chunk as no longer needed. Returns whether the caller must close it now. */
     private synchronized boolean markRetired() {
         boolean first = !retired;
         retired = true;

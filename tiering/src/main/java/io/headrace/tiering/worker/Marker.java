@@ -11,15 +11,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The file beside the chunks of a storage that holds the identity of the storage. ASCII text of two lines:
+ * The marker file that records a storage's identity. It is stored with the chunks and consists of two ASCII lines:
  *
  * <pre>
- * headrace chunks 1                         1 is the version of the layout
- * 0b7c7e0c-4d0f-4f0e-9d9b-2f6f0c6a7a11      identity of the storage, made up when it was first used
+ * headrace chunks 1                         1 is the layout version
+ * 0b7c7e0c-4d0f-4f0e-9d9b-2f6f0c6a7a11      storage identity, generated on first use
  * </pre>
  */
 public final class Marker {
-    /** Not the name of a chunk, since those do not begin with a dot. */
+    /** The file name. It cannot collide with a chunk, because escaped chunk names never start with a dot. */
     public static final String NAME = ".headrace-chunks";
 
     static final ChunkName CHUNK = new ChunkName(NAME, List.of(NAME));
@@ -30,28 +30,28 @@ public final class Marker {
 
     private Marker() {}
 
-    /** The text for a new storage. */
+    /** Generates the marker contents for a new storage. */
     public static byte[] make() {
         return ("headrace chunks " + VERSION + "\n" + UUID.randomUUID() + "\n").getBytes(StandardCharsets.US_ASCII);
     }
 
     /**
-     * The identity that a text contains.
+     * Parses the identity from the marker contents.
      *
-     * @param where the text was found, for messages
-     * @throws StorageException CORRUPT if it is no such text, BAD_REQUEST if it is one of another version
+     * @param where the marker location, for error messages
+     * @throws StorageException CORRUPT if the contents are malformed, BAD_REQUEST if the layout version is unsupported
      */
     public static String identity(byte[] text, String where) {
         Matcher matcher = TEXT.matcher(new String(text, StandardCharsets.US_ASCII));
         if (!matcher.matches()) {
             throw new StorageException(
-                    Kind.CORRUPT, NAME + " in " + where + " is damaged; restore it, and do not delete anything");
+                    Kind.CORRUPT, NAME + " in " + where + " is corrupt; restore it, and do not delete any chunks");
         }
         if (!matcher.group(1).equals(VERSION)) {
             throw new StorageException(
                     Kind.BAD_REQUEST,
-                    "the chunks in " + where + " have version " + matcher.group(1)
-                            + " of the layout, this program knows " + VERSION + "; use the program that wrote them");
+                    "unsupported layout version " + matcher.group(1) + " in " + where + ", expected " + VERSION
+                            + "; use the Headrace version that wrote the chunks");
         }
         return matcher.group(2);
     }

@@ -4,27 +4,27 @@ package io.headrace.tiering.worker;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 
-/** A chunk that is being written. One worker at a time calls it; every method may block. */
+/** A chunk that is open for writing. Called by one worker at a time; all methods may block. */
 public interface OpenChunk {
 
     /**
-     * Appends bytes and syncs them. After any failure but BAD_REQUEST only {@link #close} is called.
+     * Appends and syncs bytes. After any failure other than BAD_REQUEST, only {@link #close} is called.
      *
-     * @param offset the bytes that were appended before
-     * @param bytes stay with the caller; their reader index is not moved
-     * @throws io.headrace.tiering.StorageException if the chunk itself knows the kind of the failure
+     * @param offset the number of bytes appended so far
+     * @param bytes the data; the caller keeps ownership, and the reader index is not modified
+     * @throws io.headrace.tiering.StorageException if the implementation can classify the failure
      */
     void append(long offset, ByteBuf bytes) throws IOException;
 
-    /** Ends the chunk. Followed by {@link #close} in any case. */
+    /** Seals the chunk. Always followed by {@link #close}. */
     void seal(long length) throws IOException;
 
-    /** Appends the last bytes and ends the chunk, with a single sync if the storage can. */
+    /** Appends the final bytes and seals the chunk, with a single sync if the backend supports it. */
     default void appendAndSeal(long offset, ByteBuf bytes) throws IOException {
         append(offset, bytes);
         seal(offset + bytes.readableBytes());
     }
 
-    /** Releases what the chunk holds in this process and, if it is not sealed, data that nobody could ever read. */
+    /** Releases local resources. If the chunk is not sealed, also discards any data that can never become readable. */
     void close();
 }

@@ -13,20 +13,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One call of a storage, from the queue to its answer.
+ * A single storage call, from submission to completion.
  *
- * <p>An operation may be answered before it ends. When the deadline passes, the caller is answered, but the worker may be
- * stuck in a system call. Until it comes back the operation keeps its worker, its bytes and its place in the bounds.
+ * <p>The callback may complete before the work does. When the deadline expires, the caller is notified, but the worker
+ * may be stuck in a system call. Until it returns, the operation keeps its worker and buffers and counts against the
+ * limits.
  */
 final class Operation<T> {
     private static final Logger LOG = LoggerFactory.getLogger(Operation.class);
 
-    /** What a worker does. */
+    /** The blocking part of an operation, which runs on a worker. */
     interface Work<T> {
         T run() throws IOException;
     }
 
-    /** Names the operation in messages. */
+    /** Describes the operation in messages. */
     private final String what;
 
     private final OperationWeight load;
@@ -36,22 +37,22 @@ final class Operation<T> {
     private final Consumer<? super T> discard;
     private final Runnable release;
 
-    /** Whether the caller has its answer, or gets it just now. Guarded by this. */
+    /** Whether the result has been delivered or is being delivered. Guarded by this. */
     private boolean answered;
 
-    /** Held while the worker is interrupted, which may take as long as it is stuck. */
+    /** Held while interrupting the worker, which may block for as long as the worker is stuck. */
     private final Object interrupting = new Object();
 
-    /** The thread that does the work at present. Guarded by {@link #interrupting}. */
+    /** The thread currently running the operation. Guarded by {@link #interrupting}. */
     private @Nullable Thread worker;
 
     /** Set before any worker sees the operation. */
     private @Nullable Future<?> expiry;
 
     /**
-     * @param what names the operation in messages: "reading chunk a/b"
-     * @param discard takes a result that came after the deadline
-     * @param release called once, when the operation has ended: releases the buffers that were passed in with it
+     * @param what describes the operation in messages, for example "reading chunk a/b"
+     * @param discard disposes of a result that arrives after the deadline
+     * @param release releases the input buffers; called once when the operation has finished
      */
     Operation(
             String what,
@@ -78,12 +79,12 @@ final class Operation<T> {
         return load;
     }
 
-    /** @param expiry the task that ends the operation at its deadline */
+    /** @param expiry the task that fails the operation at its deadline */
     void expiresBy(Future<?> expiry) {
         this.expiry = expiry;
     }
 
-    /** On a worker: does the work, unless it is too late. */
+    /** Runs the work on the current worker, unless the operation has already failed. */
     void run() {
         synchronized (interrupting) {
             if (isAnswered()) {
@@ -99,21 +100,21 @@ final class Operation<T> {
             leaveWorker();
             fail(e);
         } catch (Throwable e) {
-            // Catches everything, even an OutOfMemoryError: the caller waits for the answer.
+            // Catch everything, including OutOfMemoryError, because the caller is waiting for a result.
             leaveWorker();
-            LOG.warn("{} failed in an unexpected way", what, e);
+            LOG.warn("Unexpected error while {}", what, e);
             fail(new StorageException(
                     StorageException.Kind.UNAVAILABLE,
-                    what + " failed in an unexpected way (" + e + "); see the log, and try again",
+                    what + " failed unexpectedly (" + e + "); check the log and retry",
                     e));
         }
     }
 
-    /** After this no interrupt can come for this operation. */
+    /** Detaches the worker, so that this operation can no longer interrupt it. */
     private void leaveWorker() {
         synchronized (interrupting) {
             worker = null;
-            // An interrupt that came too late must not hit the next operation.
+            // Clear a late interrupt so that it does not affect the next operation.
             var unused = Thread.interrupted();
         }
     }
@@ -126,7 +127,7 @@ final class Operation<T> {
         deliver(() -> callback.done(value), () -> discard.accept(value));
     }
 
-    /** Answers with a failure, if nobody has answered yet. */
+    /** Fails the operation unless it has already completed. */
     boolean fail(StorageException failure) {
         boolean first = answer();
         if (first) {
@@ -135,10 +136,10 @@ final class Operation<T> {
         return first;
     }
 
-    /** Answers with a failure and has the worker interrupted. Never blocks. */
+    /** Fails the operation and interrupts its worker. Never blocks. */
     void abandon(StorageException failure) {
         if (fail(failure) && isRunning()) {
-            // On another thread: an interrupt closes the file that the worker is stuck in, and that may block as well.
+            // Use a separate thread: the interrupt closes the worker's file channel, which may also block.
             Thread interrupter = new Thread(this::interrupt, "tiering-interrupt");
             interrupter.setDaemon(true);
             interrupter.start();
@@ -159,7 +160,7 @@ final class Operation<T> {
         }
     }
 
-    /** The operation is over: releases what was passed in with it. */
+    /** Cancels the timeout and releases the input buffers. */
     void end() {
         if (expiry != null) {
             expiry.cancel(false);
@@ -181,7 +182,7 @@ final class Operation<T> {
         try {
             executor.execute(answer);
         } catch (RejectedExecutionException e) {
-            LOG.debug("Nobody is there any more for the answer to {}", what, e);
+            LOG.debug("Discarding the result of {} because the callback executor rejected it", what, e);
             undeliverable.run();
         }
     }

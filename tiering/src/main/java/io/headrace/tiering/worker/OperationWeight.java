@@ -2,10 +2,10 @@
 package io.headrace.tiering.worker;
 
 /**
- * How much an operation counts for the bounds and for its deadline.
+ * The cost of an operation, used for admission control and to compute its deadline.
  *
- * @param held bytes that it keeps in memory
- * @param moved bytes that it reads or writes, in memory or not: it may take longer for them
+ * @param held the bytes held in memory
+ * @param moved the bytes read or written, whether or not they pass through memory; these extend the deadline
  */
 record OperationWeight(long held, long moved) {
     static final OperationWeight NONE = new OperationWeight(0, 0);

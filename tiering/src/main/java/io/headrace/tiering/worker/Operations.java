@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the operations of one storage, first come first served, as long as there is a worker and room for their bytes. The
- * rest waits, up to a bound. Thread-safe, never blocks but in {@link #close}.
+ * Runs a storage's operations in FIFO order, subject to worker and memory limits. Other operations wait in a bounded
+ * queue. Thread-safe; only {@link #close} blocks.
  */
 final class Operations implements AutoCloseable {
     private static final long IDLE_SECONDS = 30;
@@ -35,11 +35,11 @@ final class Operations implements AutoCloseable {
     private long bytesInFlight;
     private boolean closed;
 
-    /** @param storage names the storage in messages */
+    /** @param storage the storage name used in messages */
     Operations(String storage, StorageOptions options, Timer timer) {
         this.storage = storage;
         this.options = options;
-        // No more operations are handed over than there are workers, so nothing waits in this queue for long.
+        // At most one operation per worker is dispatched, so tasks never wait long in this queue.
         this.workers = new ThreadPoolExecutor(
                 options.workers(),
                 options.workers(),
@@ -51,7 +51,7 @@ final class Operations implements AutoCloseable {
         this.timer = timer;
     }
 
-    /** Runs an operation when there is room, or answers it with a failure. */
+    /** Queues an operation to run when capacity is available, or fails it if it cannot be admitted. */
     void submit(Operation<?> operation) {
         StorageException refused = admit(operation);
         if (refused == null) {
@@ -62,25 +62,25 @@ final class Operations implements AutoCloseable {
         operation.fail(refused);
     }
 
-    /** Runs something short on a worker, outside the bounds. Rejected once this is closed. */
+    /** Runs a short task on a worker, bypassing the limits. Tasks are rejected after {@link #close}. */
     void execute(Runnable task) {
         workers.execute(task);
     }
 
     private synchronized @Nullable StorageException admit(Operation<?> operation) {
         if (closed) {
-            return unavailable(operation.what() + " was not tried: the storage is closed; open it again");
+            return unavailable(operation.what() + " was not attempted: the storage is closed");
         }
         if (operation.load().held() > options.maxBytesInFlight()) {
             return new StorageException(
                     StorageException.Kind.BAD_REQUEST,
-                    operation.what() + " needs " + operation.load().held() + " bytes at once, but only "
-                            + options.maxBytesInFlight() + " are allowed; do it in smaller parts");
+                    operation.what() + " requires " + operation.load().held() + " bytes of memory, but the limit is "
+                            + options.maxBytesInFlight() + "; split it into smaller parts");
         }
         if (waiting.size() >= options.maxWaiting()
                 || bytesWaiting + operation.load().held() > options.maxBytesInFlight()) {
-            return unavailable(operation.what() + " was not tried: " + waiting.size() + " operations with "
-                    + bytesWaiting + " bytes wait already; slow down, and try again");
+            return unavailable(operation.what() + " was not attempted: the queue is full (" + waiting.size()
+                    + " operations, " + bytesWaiting + " bytes); reduce the load and retry");
         }
         long millis = options.deadlineMillis(operation.load().moved());
         operation.expiresBy(timer.schedule(() -> expire(operation, millis), millis));
@@ -130,9 +130,11 @@ final class Operations implements AutoCloseable {
             waited = waiting.remove(operation);
             bytesWaiting -= waited ? operation.load().held() : 0;
         }
-        StorageException late = unavailable(operation.what() + " was not answered within " + millis + " ms"
-                + (waited ? " and was not tried: the operations before it hang" : "; its outcome is unknown")
-                + ". Check that " + storage + " can be reached, and try again");
+        StorageException late = unavailable(operation.what() + " timed out after " + millis + " ms"
+                + (waited
+                        ? " and was not attempted because earlier operations are stalled"
+                        : " and the outcome is unknown")
+                + "; check that " + storage + " is reachable and retry");
         if (waited) {
             operation.end();
         }
@@ -140,7 +142,7 @@ final class Operations implements AutoCloseable {
         startWhatFits();
     }
 
-    /** Fails all operations that wait or run, and gives workers a moment to come back. */
+    /** Fails all queued and running operations, and waits briefly for the workers to stop. */
     @Override
     public void close() {
         List<Operation<?>> dropped;
@@ -156,11 +158,11 @@ final class Operations implements AutoCloseable {
         }
         for (Operation<?> operation : dropped) {
             operation.end();
-            operation.fail(unavailable(operation.what() + " was not tried: the storage was closed"));
+            operation.fail(unavailable(operation.what() + " was not attempted: the storage was closed"));
         }
         for (Operation<?> operation : interrupted) {
-            operation.abandon(
-                    unavailable(operation.what() + " was interrupted: the storage was closed; its outcome is unknown"));
+            operation.abandon(unavailable(
+                    operation.what() + " was interrupted because the storage was closed; the outcome is unknown"));
         }
         timer.close();
         workers.shutdown();

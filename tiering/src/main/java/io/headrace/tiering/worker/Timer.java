@@ -5,16 +5,16 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Runs tasks at deadlines. An interface, so that a test decides when a deadline passes. */
+/** Schedules deadline tasks. Tests replace it to control when deadlines expire. */
 interface Timer {
 
-    /** Runs a task later, unless it is cancelled before. */
+    /** Schedules a cancellable task to run after a delay. */
     Future<?> schedule(Runnable task, long millis);
 
-    /** No task runs any more. */
+    /** Stops the timer and discards pending tasks. */
     void close();
 
-    /** A timer with a thread of its own. */
+    /** Creates a timer with a dedicated thread. */
     static Timer real() {
         ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, Operations.threads("tiering-timer"));
         executor.setRemoveOnCancelPolicy(true);

@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * What all storages share: a bounded pool of workers that may block, on which one call of a storage runs from beginning to
- * end; the bound on bytes in flight; deadlines; answers that go back to the caller's executor. Callers' threads only put
- * operations into the queue.
+ * Infrastructure shared by all storage backends: a bounded worker pool, a limit on bytes in flight, deadlines, and
+ * delivery of results to the caller's executor. Caller threads only enqueue operations. Each operation runs to
+ * completion on one worker and may block.
  */
 @NullMarked
 package io.headrace.tiering.worker;

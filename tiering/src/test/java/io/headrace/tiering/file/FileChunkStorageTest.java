@@ -57,7 +57,7 @@ final class FileChunkStorageTest extends ChunkStorageContract {
         return temporary.resolve("root");
     }
 
-    /** The system's own error for a full disk, after a mebibyte. */
+    /** Fails with the OS disk-full error after 1 MiB. */
     @Override
     protected ChunkStorage small() throws IOException {
         AtomicLong room = new AtomicLong(1 << 20);
@@ -70,18 +70,18 @@ final class FileChunkStorageTest extends ChunkStorageContract {
                 Chunks.PATIENT);
     }
 
-    /** A file system whose server has gone: calls do not come back, and cannot be interrupted. */
+    /** Simulates an unreachable file server: calls hang and cannot be interrupted. */
     @Override
     protected ChunkStorage silent(StorageOptions options) throws IOException {
         return open(
                 (file, mode) -> {
                     new HangingFile().use();
-                    throw new IOException("the file system is back, but this has no file");
+                    throw new IOException("simulated failure after the file system recovered");
                 },
                 options);
     }
 
-    /** An interrupt closes it, as it does with any file of Java, and that waits for the call that hangs. */
+    /** Like a file channel, closes on interrupt, and the close blocks until the hung call returns. */
     private final class HangingFile extends AbstractInterruptibleChannel {
         void use() throws IOException {
             try {
@@ -204,7 +204,7 @@ final class FileChunkStorageTest extends ChunkStorageContract {
         assertThatNothingIsBelowAChunk();
     }
 
-    /** The layout is durable: this version must be read by all later ones. */
+    /** The layout is a persistent format that all later versions must be able to read. */
     @Test
     void theMarkerSaysTheVersionOfTheLayoutAndTheIdentity() throws IOException {
         Path marker = root().resolve(".headrace-chunks");
@@ -223,7 +223,7 @@ final class FileChunkStorageTest extends ChunkStorageContract {
         }
     }
 
-    /** If it were, the file that is created after the first page would be found. */
+    /** Rereading the directory would return the file created after the first page. */
     @Test
     void aLargeDirectoryIsNotReadAnewForEachPage() throws IOException {
         Chunks chunks = chunks();
@@ -260,8 +260,8 @@ final class FileChunkStorageTest extends ChunkStorageContract {
     }
 
     /**
-     * What remains of a mount point when its file system is not mounted: an empty directory, or one that was marked when a
-     * server was started before the file system was mounted.
+     * An unmounted mount point is either empty, or contains the marker of a server that was started before the file
+     * system was mounted.
      */
     @Test
     void inAnUnmountedDirectoryNothingIsAbsentAndNothingIsMade() throws IOException {
@@ -406,7 +406,7 @@ final class FileChunkStorageTest extends ChunkStorageContract {
         assertThat(young).exists();
     }
 
-    /** As the nodes of a cluster do that are started together. */
+    /** Simulates cluster nodes that start at the same time. */
     @Test
     void manyProcessesMayOpenADirectoryAtOnce() {
         ExecutorService processes = Executors.newFixedThreadPool(4);

@@ -9,10 +9,10 @@ import java.nio.channels.FileLock;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
 
-/** A file whose writing and syncing goes through a script that may throw. */
+/** A file channel that runs a script before I/O calls, to inject failures. */
 class ScriptedChannel extends FileChannel {
 
-    /** What happens before something is done. */
+    /** A hook that runs before each positional read, positional write and sync. */
     interface Script {
         void before(String call, long bytes) throws IOException;
     }

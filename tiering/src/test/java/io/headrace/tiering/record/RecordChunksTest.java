@@ -20,12 +20,12 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** The record format over chunks in memory, with both ways of reading. */
+/** Tests the record format on in-memory chunks, with and without scattering reads. */
 class RecordChunksTest {
     private static final ChunkName A = ChunkName.of("a.rec");
     private static final ChunkName B = ChunkName.of("b.rec");
 
-    /** Two data records and the contents, computed independently of the encoder. */
+    /** Two data records and the contents record, computed independently of the encoder. */
     private static final String VECTOR =
             "0101000000000000000000000003f130f21edaf1b555010203" + "010100000000000000030000000195e7c44e84696ba004"
                     + "010200000000000000040000000ceae64b74264e3958000000000000000000000022";
@@ -115,7 +115,7 @@ class RecordChunksTest {
         }
     }
 
-    /** Reads around the reported damage, compares all returned data, and counts the rest. */
+    /** Verifies all data outside the reported damaged ranges and returns the number of unreadable bytes. */
     private int lostBytes(byte[] data) throws IOException {
         int lost = 0;
         int to = data.length;

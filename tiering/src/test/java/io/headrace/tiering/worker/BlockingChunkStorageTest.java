@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Bounds, deadlines and answers, with a storage whose calls end when the test says so. */
+/** Tests limits, deadlines and callbacks, using a storage whose calls block until the test releases them. */
 final class BlockingChunkStorageTest {
     private static final StorageOptions OPTIONS =
             StorageOptions.DEFAULTS.withWorkers(2).withMaxBytesInFlight(100);
@@ -66,8 +66,8 @@ final class BlockingChunkStorageTest {
             storage.awaitCall();
         }
         assertThat(storage.running).hasValue(3);
-        // 3 run and 3 wait, with 90 bytes each; the seventh is one too many.
-        assertKind(Kind.UNAVAILABLE, "slow down", reads.get(6));
+        // Three reads are running and three are queued, 90 bytes per group, so the seventh is rejected.
+        assertKind(Kind.UNAVAILABLE, "queue is full", reads.get(6));
         storage.gate.countDown();
         for (CompletableFuture<byte[]> read : reads.subList(0, 6)) {
             assertThat(Chunks.await(read)).hasSize(30);
@@ -109,7 +109,7 @@ final class BlockingChunkStorageTest {
         Chunks.await(chunks.<Done>call(callback -> callback.done(Done.DONE)));
         storage.timer.expire();
         assertKind(Kind.UNAVAILABLE, "outcome is unknown", first);
-        assertKind(Kind.UNAVAILABLE, "was not tried", second);
+        assertKind(Kind.UNAVAILABLE, "was not attempted", second);
         assertThat(running.refCnt()).isEqualTo(1);
         storage.awaitInterrupt();
         storage.gate.countDown();
@@ -131,7 +131,7 @@ final class BlockingChunkStorageTest {
             } else {
                 assertThatThrownBy(() -> Chunks.await(put)).isInstanceOf(StorageException.class);
             }
-            // The worker answers first and lets go then; it is free for the next call after that.
+            // The worker releases the buffer after delivering the result. This read cannot start until then.
             chunks.read("a", 0, 100);
             assertThat(bytes.refCnt()).as(chunk).isZero();
         }
@@ -147,7 +147,7 @@ final class BlockingChunkStorageTest {
         GatedStorage storage = storage(OPTIONS);
         storage.gate.countDown();
         Chunks chunks = new Chunks(storage, loop);
-        assertKind(Kind.UNAVAILABLE, "the disk is gone", chunks.putting("fails", new byte[1]));
+        assertKind(Kind.UNAVAILABLE, "simulated disk failure", chunks.putting("fails", new byte[1]));
         assertKind(Kind.UNAVAILABLE, "unexpected", chunks.putting("breaks", new byte[1]));
     }
 
@@ -161,12 +161,12 @@ final class BlockingChunkStorageTest {
                 0,
                 Unpooled.buffer(10, 10),
                 task -> {
-                    throw new RejectedExecutionException("the loop has ended");
+                    throw new RejectedExecutionException("event loop is shut down");
                 },
                 Callback.of(bytes -> {}, failure -> {}));
         ByteBuf bytes = read.poll(60, TimeUnit.SECONDS);
         assertThat(bytes).isNotNull();
-        // Another operation on the same worker comes after the end of that one.
+        // This read cannot start until the previous operation has released its buffer.
         new Chunks(storage, loop).read("a", 0, 100);
         assertThat(bytes.refCnt()).isZero();
     }
@@ -220,7 +220,7 @@ final class BlockingChunkStorageTest {
                 .hasMessageContaining(message);
     }
 
-    /** Deadlines pass when the test says so. */
+    /** A timer whose deadlines are triggered by the test. */
     private static final class ManualTimer implements Timer {
         private final BlockingQueue<FutureTask<?>> tasks = new LinkedBlockingQueue<>();
 
@@ -232,7 +232,7 @@ final class BlockingChunkStorageTest {
             return scheduled;
         }
 
-        /** Lets the deadlines pass of all operations that are under way. */
+        /** Expires the deadlines of all in-flight operations. */
         void expire() {
             List<FutureTask<?>> due = new ArrayList<>();
             tasks.drainTo(due);
@@ -245,7 +245,7 @@ final class BlockingChunkStorageTest {
         }
     }
 
-    /** Reads and writes wait at a gate, and put up with interrupts as a system call does. */
+    /** A storage whose reads and writes block on a latch and, like a hung system call, ignore interrupts. */
     private static final class GatedStorage extends BlockingChunkStorage {
         private final CountDownLatch gate = new CountDownLatch(1);
         private final BlockingQueue<String> calls = new LinkedBlockingQueue<>();
@@ -262,7 +262,7 @@ final class BlockingChunkStorageTest {
         }
 
         private GatedStorage(StorageOptions options, ManualTimer timer) {
-            super("a storage for tests", options, timer);
+            super("test storage", options, timer);
             this.timer = timer;
         }
 
@@ -302,10 +302,10 @@ final class BlockingChunkStorageTest {
         protected void put(ChunkName chunk, ByteBuf bytes) throws IOException {
             pass("put");
             if (chunk.name().equals("fails")) {
-                throw new IOException("the disk is gone");
+                throw new IOException("simulated disk failure");
             }
             if (chunk.name().equals("breaks")) {
-                throw new IllegalStateException("a bug");
+                throw new IllegalStateException("simulated bug");
             }
             bytes.getByte(bytes.readerIndex());
         }

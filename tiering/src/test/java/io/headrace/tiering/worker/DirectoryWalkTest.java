@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 final class DirectoryWalkTest {
 
-    /** Files of a tree by the paths of their directories. */
+    /** Directory entries, keyed by directory path. */
     private final SortedMap<String, SortedMap<String, Entry>> tree = new TreeMap<>();
 
     private List<Entry> entries(List<String> directory, String after, int max) {

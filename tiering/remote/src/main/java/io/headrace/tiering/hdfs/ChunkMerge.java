@@ -15,11 +15,11 @@ import org.apache.hadoop.hdfs.DistributedFileSystem;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One merge of chunks without checksums, such as a join that version 0.1.0 began.
+ * Merges chunks without checksums, for example to complete a merge started by version 0.1.0.
  *
- * <p>The NameNode moves the blocks with {@code concat} where possible; otherwise the data is copied to a
- * temporary file, which is then renamed. Either way the target changes atomically from missing or empty to complete, and the
- * sources are intact until then. A merge can therefore be repeated after any outcome.
+ * <p>The NameNode moves the blocks with {@code concat} where possible; otherwise the data is copied to a temporary
+ * file, which is then renamed. Either way the target changes atomically from missing or empty to complete, and the
+ * sources are intact until then. A merge is therefore always safe to retry.
  */
 final class ChunkMerge {
     private final HdfsChunkStorage storage;
@@ -53,8 +53,8 @@ final class ChunkMerge {
             if (status != null && (status.getLen() != 0 || !status.isFile())) {
                 throw new StorageException(
                         Kind.ALREADY_EXISTS,
-                        target.name() + " has " + status.getLen() + " bytes, not the " + total
-                                + " of this merge; use another name");
+                        "merge target " + target.name() + " already exists with " + status.getLen()
+                                + " bytes, expected " + total + "; use a different name");
             }
             List<Part> parts = closeSources();
             if (parts.stream().allMatch(Part::isMovable) && (status == null || supportsConcat(status))) {
@@ -123,10 +123,10 @@ final class ChunkMerge {
         } catch (IOException | StorageException e) {
             tree.deleteQuietly(temporary);
             if (e instanceof IOException failure && HdfsErrors.isFull(failure)) {
-                // FULL would make the owner repeat the merge until there is room, and keep its sources meanwhile.
+                // FULL would make the owner retain the sources and retry the merge until space is available.
                 throw new StorageException(
                         Kind.REFUSED,
-                        "the quota has no room to copy " + total + " bytes into " + target.name() + "; raise the quota",
+                        "insufficient quota to copy " + total + " bytes into " + target.name() + "; raise the quota",
                         e);
             }
             throw e;

@@ -11,7 +11,8 @@ import org.apache.hadoop.hdfs.HdfsConfiguration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads Hadoop's configuration, and replaces defaults that would block a worker for minutes if the site has not set them.
+ * Loads the Hadoop configuration and overrides defaults that could block a worker for minutes. Site settings take
+ * precedence.
  */
 final class HadoopSettings {
     private static final Map<String, String> INSTEAD_OF_DEFAULTS = Map.of(
@@ -27,8 +28,8 @@ final class HadoopSettings {
             "2",
             "ipc.client.connect.max.retries.on.timeouts",
             "2",
-            // The end of a file or block waits for the data node's report. That comes at once, so ask after 10 ms, not
-            // after 400 ms.
+            // Completing a file or block waits for the DataNode's report, which arrives quickly, so poll after 10 ms
+            // instead of 400 ms.
             "dfs.client.block.write.locateFollowingBlock.initial.delay.ms",
             "10",
             "dfs.client.block.write.locateFollowingBlock.retries",
@@ -36,7 +37,7 @@ final class HadoopSettings {
 
     private HadoopSettings() {}
 
-    /** @param directory with core-site.xml and hdfs-site.xml, either of which may be missing */
+    /** @param directory contains core-site.xml, hdfs-site.xml or both */
     static Configuration load(@Nullable Path directory) {
         Configuration configuration = new HdfsConfiguration();
         if (directory != null) {
@@ -45,8 +46,8 @@ final class HadoopSettings {
             if (!core && !hdfs) {
                 throw new StorageException(
                         Kind.BAD_REQUEST,
-                        directory
-                                + " has neither core-site.xml nor hdfs-site.xml; name Hadoop's configuration directory");
+                        directory + " contains neither core-site.xml nor hdfs-site.xml; specify the Hadoop"
+                                + " configuration directory");
             }
         }
         INSTEAD_OF_DEFAULTS.forEach((name, value) -> {

@@ -17,7 +17,7 @@ import org.apache.hadoop.io.IOUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A file of HDFS that is being written. */
+/** An HDFS file that is open for writing. */
 final class HdfsChunk implements OpenChunk {
     private static final Logger LOG = LoggerFactory.getLogger(HdfsChunk.class);
 
@@ -26,7 +26,7 @@ final class HdfsChunk implements OpenChunk {
     private final HdfsDataOutputStream out;
 
     /**
-     * Takes ownership of the stream. Its capability is checked for each file, because the policy of a directory can change.
+     * Takes ownership of the stream. Support for hsync is checked per file, because a directory's policy can change.
      *
      * @throws StorageException UNAVAILABLE if the stream would silently ignore hsync
      */
@@ -44,8 +44,8 @@ final class HdfsChunk implements OpenChunk {
     }
 
     /**
-     * Tells the name node the new length, so that it is known after a crash of this client even if nobody asks the data
-     * nodes.
+     * Appends and syncs the bytes. Also updates the length on the NameNode, so that it is correct after a client crash
+     * without querying the DataNodes.
      */
     @Override
     public void append(long offset, ByteBuf bytes) throws IOException {
@@ -67,7 +67,8 @@ final class HdfsChunk implements OpenChunk {
             throw new StorageException(
                     Kind.CORRUPT,
                     file + " has " + size + " bytes, but " + length
-                            + " were written; find out who else writes there, and do not delete anything");
+                            + " were written; check for other processes writing to the directory, and do not"
+                            + " delete any files");
         }
     }
 
@@ -76,8 +77,8 @@ final class HdfsChunk implements OpenChunk {
         try {
             out.close();
         } catch (IOException e) {
-            // What was acknowledged has been synced; the lease is recovered by whoever seals the chunk.
-            LOG.debug("{} did not close", file, e);
+            // Acknowledged data is already synced, and sealing the chunk recovers the lease.
+            LOG.debug("Failed to close {}", file, e);
         }
     }
 }

@@ -34,12 +34,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores chunks as files in a directory of HDFS. A chunk that is put at once is written in {@code .temporary} and renamed
- * when it is complete, which never replaces a file.
+ * Stores chunks as files in an HDFS directory. A put writes a file in {@code .temporary} and renames it on completion,
+ * without overwriting an existing file.
  */
 final class HdfsChunkStorage extends BlockingChunkStorage {
     private static final Logger LOG = LoggerFactory.getLogger(HdfsChunkStorage.class);
-    /** Each open chunk costs a thread here and one on each of its datanodes. */
+    /** Each open chunk uses one thread in this process and one on each of its DataNodes. */
     private static final int OPEN_CHUNKS = 256;
 
     private static final StorageTraits TRAITS = new StorageTraits(true, OPEN_CHUNKS, 1, true, true);
@@ -62,11 +62,11 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
     }
 
     /**
-     * Opens a directory of HDFS, which is made when the first chunk is. Does not ask the name node yet.
+     * Opens a storage without waiting for the NameNode. The directory is created with the first chunk.
      *
      * @param directory {@code hdfs://host:port/path} or {@code hdfs://nameservice/path}
-     * @param openBlockBytes block size of chunks whose length is not known in advance
-     * @throws StorageException BAD_REQUEST if that cannot be a directory of HDFS
+     * @param openBlockBytes the block size for chunks whose length is not known in advance
+     * @throws StorageException BAD_REQUEST if the URI is not a valid HDFS directory
      */
     static HdfsChunkStorage open(URI directory, Configuration settings, long openBlockBytes, StorageOptions options) {
         try {
@@ -74,18 +74,20 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
             if (opened instanceof DistributedFileSystem hdfs) {
                 HdfsChunkStorage storage =
                         new HdfsChunkStorage(hdfs, new Path(directory.getPath()), openBlockBytes, options);
-                storage.inBackground("looking for unfinished files", () -> storage.tree.dropTemporary(LEFT_BEHIND));
+                storage.inBackground(
+                        "deleting abandoned temporary files", () -> storage.tree.dropTemporary(LEFT_BEHIND));
                 return storage;
             }
             opened.close();
             throw new StorageException(
                     Kind.BAD_REQUEST,
-                    directory + " is served by " + opened.getClass().getName() + "; give an address that HDFS serves");
+                    directory + " is served by " + opened.getClass().getName() + "; specify an HDFS address");
         } catch (IOException | IllegalArgumentException e) {
             throw new StorageException(
                     Kind.BAD_REQUEST,
-                    directory + " cannot be opened (" + e + "); check its host; for a name service, add"
-                            + " `?conf=DIRECTORY` with Hadoop's configuration",
+                    "cannot open " + directory + " (" + e
+                            + "); check the host name or, for a name service, add `?conf=DIRECTORY` with the"
+                            + " Hadoop configuration",
                     e);
         }
     }
@@ -123,7 +125,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
                 hdfs.rename(temporary, file, Rename.NONE);
                 return;
             } catch (FileNotFoundException e) {
-                // The directory may be deleted again, with the last chunk in it.
+                // Retry, because the directory may be deleted concurrently with its last chunk.
                 if (attempt == ATTEMPTS) {
                     throw e;
                 }
@@ -152,19 +154,21 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
         }
     }
 
-    /** Translates a failure to make a chunk: perhaps another one is in the way. */
+    /**
+     * Throws a {@link StorageException} if chunk creation failed because of a name conflict; otherwise returns the
+     * original exception.
+     */
     private IOException inTheWay(ChunkName chunk, IOException e) throws IOException {
         FileStatus status = status(chunk);
         if (status != null && status.isFile() && HdfsErrors.isThere(e)) {
             throw new StorageException(
-                    Kind.ALREADY_EXISTS, "there is a chunk " + chunk.name() + " already; use another name", e);
+                    Kind.ALREADY_EXISTS, "chunk " + chunk.name() + " already exists; use a different name", e);
         }
         if ((status != null && status.isDirectory()) || tree.isBelowAFile(chunk)) {
             throw new StorageException(
                     Kind.BAD_REQUEST,
-                    "chunk " + chunk.name()
-                            + " cannot be created: its name is a directory of other chunks, or lies below"
-                            + " another chunk; use another name",
+                    "cannot create chunk " + chunk.name()
+                            + ": the path is a directory, or a parent path is a chunk; use a different name",
                     e);
         }
         return e;
@@ -186,7 +190,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
                 long size = ((HdfsDataInputStream) in).getVisibleLength();
                 throw beyond(chunk, offset + length, size);
             } catch (BlockMissingException e) {
-                // DataNodes that are merely down cause the same exception.
+                // Unavailable DataNodes cause the same exception, so check for corruption explicitly.
                 if (Stream.of(hdfs.getFileBlockLocations(tree.file(chunk), offset, length))
                         .anyMatch(BlockLocation::isCorrupt)) {
                     throw new StorageException(
@@ -251,11 +255,11 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
     @Override
     protected void closeNow() {
         try {
-            // Files that are still open belong to workers that are stuck.
+            // Any files that are still open belong to stuck workers.
             hdfs.getClient().closeAllFilesBeingWritten(true);
             hdfs.close();
         } catch (IOException e) {
-            LOG.debug("The client of {} did not close", root, e);
+            LOG.debug("Failed to close the HDFS client for {}", root, e);
         }
     }
 
@@ -276,7 +280,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
         return leases;
     }
 
-    /** The file of a chunk; NOT_FOUND if there is none. */
+    /** Returns the file status of a chunk, or fails with NOT_FOUND. */
     FileStatus file(ChunkName chunk) throws IOException {
         FileStatus status = status(chunk);
         if (status == null || !status.isFile()) {
@@ -285,7 +289,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
         return status;
     }
 
-    /** The file or directory of that name, or null if the name node says that there is none. */
+    /** Returns the status of the file or directory, or null if the NameNode reports that it does not exist. */
     @Nullable
     FileStatus status(ChunkName chunk) throws IOException {
         try {
@@ -304,12 +308,12 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
 
     private StorageException absent(ChunkName chunk) {
         return new StorageException(
-                Kind.NOT_FOUND, "there is no chunk " + chunk.name() + " in " + root + "; check who deleted it");
+                Kind.NOT_FOUND,
+                "chunk " + chunk.name() + " does not exist in " + root + "; check whether it was deleted externally");
     }
 
     static StorageException beyond(ChunkName chunk, long wanted, long size) {
         return new StorageException(
-                Kind.INVALID_OFFSET,
-                "chunk " + chunk.name() + " has " + size + " bytes, not " + wanted + "; read no further than its end");
+                Kind.INVALID_OFFSET, "chunk " + chunk.name() + " has " + size + " bytes, expected at least " + wanted);
     }
 }

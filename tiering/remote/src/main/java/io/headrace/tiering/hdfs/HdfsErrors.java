@@ -16,7 +16,7 @@ import org.apache.hadoop.security.AccessControlException;
 import org.apache.hadoop.security.KerberosAuthException;
 import org.jspecify.annotations.Nullable;
 
-/** Translates exceptions of HDFS. Those of the name node come wrapped, and some are wrapped in exceptions of a stream. */
+/** Translates HDFS exceptions. NameNode exceptions arrive as {@link RemoteException}s, which streams may wrap again. */
 final class HdfsErrors {
     private HdfsErrors() {}
 
@@ -39,38 +39,37 @@ final class HdfsErrors {
         if (isFull(e)) {
             return new StorageException(
                     Kind.FULL,
-                    what + " failed: there is no room left in " + storage + " (" + firstLine(e)
-                            + "); raise the quota, or shorten the retention of streams",
+                    what + " failed: no space left in " + storage + " (" + firstLine(e)
+                            + "); raise the quota or reduce stream retention",
                     e);
         }
         if (find(e, ChecksumException.class) != null) {
             return new StorageException(
                     Kind.CORRUPT,
-                    what + " failed: every copy is damaged (" + firstLine(e)
-                            + "); look at the block with hdfs fsck, and do not delete anything",
+                    what + " failed: all replicas are corrupt (" + firstLine(e)
+                            + "); inspect the block with hdfs fsck, and do not delete any files",
                     e);
         }
         if (isFromNameNode(e, "SnapshotException")) {
             return new StorageException(
                     Kind.REFUSED,
-                    what + " is not allowed while a snapshot has the files (" + firstLine(e)
-                            + "); delete the snapshot to allow it",
+                    what + " is not allowed while the files are in a snapshot (" + firstLine(e)
+                            + "); delete the snapshot",
                     e);
         }
         if (isFromNameNode(e, "IllegalArgumentException")) {
-            return new StorageException(
-                    Kind.BAD_REQUEST, what + " is not allowed in HDFS (" + firstLine(e) + "); do without it", e);
+            return new StorageException(Kind.BAD_REQUEST, what + " is not allowed by HDFS (" + firstLine(e) + ")", e);
         }
         if (isDenied(e)) {
             return new StorageException(
                     Kind.UNAVAILABLE,
-                    what + " failed: access was denied (" + firstLine(e) + "); make the server's user the owner of"
-                            + " the directory",
+                    what + " failed: access denied (" + firstLine(e)
+                            + "); make the server's user the owner of the directory",
                     e);
         }
         return new StorageException(
                 Kind.UNAVAILABLE,
-                what + " failed (" + firstLine(e) + "); its outcome is unknown. Check " + storage + ", and try again",
+                what + " failed (" + firstLine(e) + ") and the outcome is unknown; check " + storage + " and retry",
                 e);
     }
 
@@ -87,12 +86,14 @@ final class HdfsErrors {
                 || message.contains("Client cannot authenticate via");
     }
 
-    /** Whether the name node says for certain that there is no such file. */
+    /** Returns whether the NameNode confirmed that the file does not exist. */
     static boolean isAbsent(IOException e) {
         return find(e, FileNotFoundException.class) != null;
     }
 
-    /** Whether access was denied, which is also what the name node says when a directory on the way is a file. */
+    /**
+     * Returns whether access was denied. The NameNode also reports this error when an ancestor of the path is a file.
+     */
     static boolean isDenied(IOException e) {
         return find(e, AccessControlException.class) != null;
     }
@@ -101,7 +102,7 @@ final class HdfsErrors {
         return find(e, FileAlreadyExistsException.class) != null || find(e, AlreadyBeingCreatedException.class) != null;
     }
 
-    /** Recognises exceptions of the name node that are known by their names only. */
+    /** Matches NameNode exceptions that can only be identified by class name. */
     private static boolean isFromNameNode(IOException e, String name) {
         return e instanceof RemoteException remote && remote.getClassName().endsWith(name);
     }
@@ -118,7 +119,7 @@ final class HdfsErrors {
         return null;
     }
 
-    /** The name node sends its stack trace along with a message. */
+    /** Strips the stack trace that the NameNode includes in its messages. */
     private static String firstLine(IOException e) {
         return e.toString().lines().findFirst().orElse("");
     }

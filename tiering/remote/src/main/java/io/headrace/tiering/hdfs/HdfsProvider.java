@@ -14,11 +14,11 @@ import org.apache.hadoop.conf.Configuration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens a directory of HDFS:
+ * Opens an HDFS directory as a storage:
  *
  * <pre>
  * hdfs://namenode:8020/headrace[?conf=/etc/hadoop/conf]
- *     conf: Hadoop's configuration directory, $HADOOP_CONF_DIR if it is not given
+ *     conf: Hadoop configuration directory; defaults to $HADOOP_CONF_DIR
  *     principal, keytab: Kerberos principal and the path of its keytab; both or neither
  *     block-mib: block size of open chunks, 1 to 9999 MiB and at most dfs.blocksize; 16 by default
  * </pre>
@@ -29,7 +29,7 @@ public final class HdfsProvider implements ChunkStorageProvider {
     private static final String KEYTAB = "keytab";
     private static final String BLOCK_MIB = "block-mib";
 
-    /** Holds the largest write of a partition, and reserves an eighth of the quota that HDFS's default would. */
+    /** Fits a partition's largest write, and reserves one eighth as much quota as the HDFS default. */
     private static final String DEFAULT_BLOCK_MIB = "16";
 
     @Override
@@ -44,13 +44,13 @@ public final class HdfsProvider implements ChunkStorageProvider {
         String path = address.getPath();
         if (authority == null || path == null || path.length() < 2) {
             throw StorageAddress.wrong(
-                    address, "give a name node and a directory, as in hdfs://namenode:8020/headrace");
+                    address, "specify a NameNode and a directory, as in hdfs://namenode:8020/headrace");
         }
         String conf = parameters.getOrDefault(CONF, System.getenv("HADOOP_CONF_DIR"));
         URI directory = URI.create("hdfs://" + authority + address.getRawPath());
         String blockMib = parameters.getOrDefault(BLOCK_MIB, DEFAULT_BLOCK_MIB);
         if (!blockMib.matches("[1-9][0-9]{0,3}")) {
-            throw StorageAddress.wrong(address, BLOCK_MIB + " must be a number from 1 to 9999, not " + blockMib);
+            throw StorageAddress.wrong(address, BLOCK_MIB + " must be a number from 1 to 9999, got " + blockMib);
         }
         Configuration settings = HadoopSettings.load(conf == null ? null : Path.of(conf));
         KerberosLogin.ensure(settings, keytab(address, parameters));
@@ -61,7 +61,7 @@ public final class HdfsProvider implements ChunkStorageProvider {
         String principal = parameters.getOrDefault(PRINCIPAL, "");
         String file = parameters.getOrDefault(KEYTAB, "");
         if (principal.isEmpty() != file.isEmpty()) {
-            throw StorageAddress.wrong(address, "give both principal and keytab, or neither");
+            throw StorageAddress.wrong(address, "specify both principal and keytab, or neither");
         }
         return file.isEmpty() ? null : new Keytab(principal, Path.of(file));
     }

@@ -39,8 +39,8 @@ final class KerberosLogin {
                 if (keytab != null) {
                     throw failed(
                             Kind.BAD_REQUEST,
-                            "a keytab is given, but hadoop.security.authentication is not kerberos; set"
-                                    + " conf=DIRECTORY to the directory with the cluster's core-site.xml");
+                            "a keytab is specified, but hadoop.security.authentication is not kerberos;"
+                                    + " set conf=DIRECTORY to the directory with the cluster's core-site.xml");
                 }
                 return;
             }
@@ -51,14 +51,14 @@ final class KerberosLogin {
             } else if (!UserGroupInformation.getLoginUser().hasKerberosCredentials()) {
                 throw failed(
                         Kind.BAD_REQUEST,
-                        "there is no ticket; add principal=NAME&keytab=FILE to the HDFS address, or run kinit");
+                        "no ticket found; add principal=NAME&keytab=FILE to the HDFS address, or run" + " kinit");
             }
         } catch (IOException | IllegalArgumentException e) {
             throw new StorageException(
                     Kind.UNAVAILABLE,
                     "Kerberos login failed (" + String.valueOf(e.getMessage()).strip()
-                            + "); check that the keytab has the principal's current key (klist -k), that krb5.conf"
-                            + " names a reachable KDC, and that the clocks agree",
+                            + "); check that the keytab contains the principal's current key (klist -k), that"
+                            + " krb5.conf specifies a reachable KDC, and that the clocks are synchronized",
                     e);
         }
     }

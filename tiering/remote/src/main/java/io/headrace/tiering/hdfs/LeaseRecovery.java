@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.hdfs.DistributedFileSystem;
 
-/** Closes files whose writers are gone. */
+/** Closes files abandoned by their writers. */
 final class LeaseRecovery {
     private static final long FIRST_WAIT_MILLIS = 50;
     private static final long LONGEST_WAIT_MILLIS = 1_000;
@@ -19,8 +19,8 @@ final class LeaseRecovery {
     }
 
     /**
-     * Takes the lease from its holder, and waits until the data nodes have agreed on the length of the last block, which
-     * takes some of their heartbeats. Returns at once if the file is closed. An interrupt ends the wait.
+     * Revokes the lease and waits until the DataNodes agree on the length of the last block, which takes a few
+     * heartbeats. Returns immediately if the file is closed. Interruptible.
      */
     void recover(Path file) throws IOException {
         long wait = FIRST_WAIT_MILLIS;
@@ -35,7 +35,7 @@ final class LeaseRecovery {
             TimeUnit.MILLISECONDS.sleep(millis);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while a lease was recovered");
+            throw new InterruptedIOException("interrupted during lease recovery");
         }
     }
 }

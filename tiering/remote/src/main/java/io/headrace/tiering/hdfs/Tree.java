@@ -24,7 +24,7 @@ import org.apache.hadoop.hdfs.protocol.HdfsFileStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The directories and files below the root. */
+/** Manages the directories and files under the storage root. */
 final class Tree implements DirectoryWalk.Directories {
     private static final Logger LOG = LoggerFactory.getLogger(Tree.class);
     private static final String TEMPORARY = ".temporary";
@@ -43,7 +43,7 @@ final class Tree implements DirectoryWalk.Directories {
         return path(chunk.segments());
     }
 
-    /** A unique name for a file that is renamed when it is complete. */
+    /** Returns a unique path for a temporary file, to be renamed on completion. */
     Path newTemporary() {
         return new Path(temporary(), UUID.randomUUID().toString());
     }
@@ -61,8 +61,8 @@ final class Tree implements DirectoryWalk.Directories {
     }
 
     /**
-     * The smallest block size, in whole mebibytes, that holds {@code bytes}, within the NameNode's minimum and the site's default. While a
-     * file is open, its last block counts against the space quota in full.
+     * Returns the smallest block size, in whole mebibytes, that holds {@code bytes}, clamped between the NameNode's
+     * minimum and the site default. While a file is open, its last block counts against the space quota in full.
      */
     long blockSizeFor(long bytes) {
         long needed = Math.max(bytes, hdfs.getConf().getLongBytes("dfs.namenode.fs-limits.min-block-size", MIB));
@@ -85,20 +85,20 @@ final class Tree implements DirectoryWalk.Directories {
                 null);
     }
 
-    /** Deletes the directories of a deleted chunk if they are empty. Those that cannot be deleted do no harm. */
+    /** Removes the empty parent directories of a deleted chunk. Failures are harmless and ignored. */
     void prune(ChunkName chunk) {
         try {
             for (int depth = chunk.directory().size(); depth > 0; depth--) {
                 hdfs.delete(path(chunk.directory().subList(0, depth)), false);
             }
         } catch (PathIsNotEmptyDirectoryException e) {
-            LOG.trace("{} has other chunks beside it", chunk, e);
+            LOG.trace("Keeping non-empty parent directory of {}", chunk, e);
         } catch (IOException e) {
-            LOG.debug("The directories of {} could not be deleted", chunk, e);
+            LOG.debug("Failed to delete the parent directories of {}", chunk, e);
         }
     }
 
-    /** Whether a directory of the chunk is in fact a file. */
+    /** Returns whether an ancestor of the chunk's path is a file. */
     boolean isBelowAFile(ChunkName chunk) throws IOException {
         try {
             for (int depth = 1; depth <= chunk.directory().size(); depth++) {
@@ -117,7 +117,7 @@ final class Tree implements DirectoryWalk.Directories {
         try {
             hdfs.delete(temporary, false);
         } catch (IOException e) {
-            LOG.debug("{} could not be deleted, and will be when it is old", temporary, e);
+            LOG.debug("Failed to delete temporary file {}; it will be cleaned up later", temporary, e);
         }
     }
 
@@ -140,11 +140,11 @@ final class Tree implements DirectoryWalk.Directories {
         return entries.size() <= max ? entries : entries.subList(0, max);
     }
 
-    /** Deletes temporary files that a process left behind and that are older than {@code age}. */
+    /** Deletes abandoned temporary files that are older than {@code age}. */
     void dropTemporary(Duration age) throws IOException {
         for (FileStatus status : hdfs.listStatus(temporary())) {
             if (status.getModificationTime() < System.currentTimeMillis() - age.toMillis()) {
-                LOG.info("Deleting {}, which a process has left unfinished", status.getPath());
+                LOG.info("Deleting abandoned temporary file {}", status.getPath());
                 hdfs.delete(status.getPath(), false);
             }
         }

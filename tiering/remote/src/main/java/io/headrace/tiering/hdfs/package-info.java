@@ -4,7 +4,7 @@
  * Stores chunks as HDFS files; the only package that uses Hadoop. Operations run on the storage's worker threads and may block.
  *
  * <ul>
- *   <li>A write is acknowledged after the DataNodes have synced it. Erasure-coded files cannot sync, so {@code Tree} creates
+ *   <li>A write is acknowledged after the DataNodes have synced it. Erasure-coded files cannot sync, so {@code HdfsDirectoryTree} creates
  *       replicated files only, and {@code HdfsChunk} verifies the capability of each stream.
  *   <li>An open file reserves a whole block per replica of the space quota, so block sizes are chosen per file.
  *   <li>{@code ChunkMerge} copies the chunks that the NameNode cannot concatenate.

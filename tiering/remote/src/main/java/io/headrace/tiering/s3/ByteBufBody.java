@@ -10,9 +10,9 @@ import org.reactivestreams.Subscription;
 import software.amazon.awssdk.core.async.AsyncRequestBody;
 
 /**
- * Sends part of a buffer as the body of a request. The client of AWS does not say when it stops using its input; after a
- * cancelled request that can be later than the answer. So it is given copies, a piece at a time, and after {@link #close}
- * nothing is read from the buffer any more.
+ * A request body backed by a buffer range. The AWS SDK does not signal when it has finished with its input, and may
+ * still use it after a cancelled request has completed. This class therefore publishes small copies, and never reads
+ * the buffer after {@link #close}.
  */
 final class ByteBufBody implements AsyncRequestBody, AutoCloseable {
     private static final int PIECE_BYTES = 128 << 10;
@@ -24,7 +24,7 @@ final class ByteBufBody implements AsyncRequestBody, AutoCloseable {
     /** Guarded by this. */
     private boolean closed;
 
-    /** @param bytes must stay as they are until this is closed */
+    /** @param bytes must not be modified until this body is closed */
     ByteBufBody(ByteBuf bytes, int index, int length) {
         this.bytes = bytes;
         this.index = index;
@@ -36,7 +36,7 @@ final class ByteBufBody implements AsyncRequestBody, AutoCloseable {
         return Optional.of((long) length);
     }
 
-    /** Can be called several times: for a checksum, or when a request is repeated. */
+    /** May be called more than once, to compute a checksum or to retry the request. */
     @Override
     public void subscribe(Subscriber<? super ByteBuffer> subscriber) {
         subscriber.onSubscribe(new Pieces(subscriber));
@@ -113,7 +113,7 @@ final class ByteBufBody implements AsyncRequestBody, AutoCloseable {
             } else if (complete) {
                 subscriber.onComplete();
             } else {
-                subscriber.onError(new IllegalStateException("the request was given up"));
+                subscriber.onError(new IllegalStateException("request was cancelled"));
             }
             return piece != null;
         }

@@ -12,8 +12,8 @@ import software.amazon.awssdk.core.async.SdkPublisher;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 
 /**
- * Receives the body of an answer in a buffer. After {@link #close} nothing is written to the buffer any more, even if the
- * client of AWS still delivers data.
+ * Writes a response body to a buffer. The buffer is never modified after {@link #close}, even if the AWS SDK delivers
+ * more data.
  */
 final class ByteBufSink implements AsyncResponseTransformer<GetObjectResponse, GetObjectResponse>, AutoCloseable {
     private final ByteBuf bytes;
@@ -21,20 +21,18 @@ final class ByteBufSink implements AsyncResponseTransformer<GetObjectResponse, G
     private CompletableFuture<GetObjectResponse> result = new CompletableFuture<>();
     private @Nullable GetObjectResponse response;
 
-    /**
-     * Number of the present attempt. A failed request is repeated, and data that the one before still delivers is ignored.
-     */
+    /** The current attempt number. After a retry, late data from earlier attempts is ignored. */
     private int attempt;
 
     private boolean closed;
 
-    /** @param into has room for the answer; kept until this is closed */
+    /** @param into the destination, sized for the response; retained until this sink is closed */
     ByteBufSink(ByteBuf into) {
         this.bytes = into.retain();
         this.start = into.writerIndex();
     }
 
-    /** Whether all bytes that were asked for have come. */
+    /** Returns whether all requested bytes have been received. */
     synchronized boolean isFull() {
         return !bytes.isWritable();
     }
@@ -108,7 +106,7 @@ final class ByteBufSink implements AsyncResponseTransformer<GetObjectResponse, G
                 if (subscription != null) {
                     subscription.cancel();
                 }
-                received.completeExceptionally(new IllegalStateException("more came than was asked for"));
+                received.completeExceptionally(new IllegalStateException("received more bytes than requested"));
             }
         }
 

@@ -5,28 +5,30 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How to join objects by a multipart upload. S3 copies ranges of objects by itself, but each part except the last must
- * have a minimum size. Where an object, or the rest of one, is smaller, a part is put together from several: those bytes
- * go through this process.
+ * A plan for merging objects with a multipart upload. S3 can copy object ranges server-side, but every part except the
+ * last has a minimum size. Smaller objects and remainders are downloaded and combined into parts by this process.
  *
- * @param parts in order
+ * @param parts the parts, in upload order
  */
 record MergePlan(List<Part> parts) {
 
-    /** A range of a source. */
+    /** A byte range of a source object. */
     record Range(int source, long offset, long length) {}
 
     /**
-     * A part of the result.
+     * A part of the merged object.
      *
-     * @param ranges unless S3 copies the part, their bytes are put together here
+     * @param ranges the source ranges, which are combined locally unless S3 copies the part
      */
     record Part(List<Range> ranges) {
         Part {
             ranges = List.copyOf(ranges);
         }
 
-        /** S3 copies one range, and by its reference only of an object that is larger than the minimum of a part. */
+        /**
+         * Returns whether S3 can copy this part. That requires a single range and, per the S3 API reference, a source
+         * larger than the minimum part size.
+         */
         boolean isCopied(long minimum) {
             return ranges.size() == 1 && ranges.get(0).offset() + ranges.get(0).length() > minimum;
         }
@@ -43,9 +45,9 @@ record MergePlan(List<Part> parts) {
     /**
      * Plans a merge.
      *
-     * @param lengths of the sources; at least one is not zero
-     * @param minimum of each part but the last, in bytes
-     * @param maximum of a copied part, at least twice the minimum
+     * @param lengths the source lengths, of which at least one is non-zero
+     * @param minimum the minimum size of every part except the last, in bytes
+     * @param maximum the maximum size of a copied part, at least twice the minimum
      */
     static MergePlan of(List<Long> lengths, long minimum, long maximum) {
         List<Part> parts = new ArrayList<>();
@@ -75,7 +77,9 @@ record MergePlan(List<Part> parts) {
         return new MergePlan(parts);
     }
 
-    /** How much of an object to copy at once, so that the rest is empty or large enough for another part. */
+    /**
+     * Returns the size of the next copied part, chosen so that the remainder is empty or large enough for another part.
+     */
     private static long copied(long left, long minimum, long maximum) {
         if (left <= maximum) {
             return left;

@@ -9,13 +9,15 @@ import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** An object that is being uploaded, each write as a part. Nobody sees it before it is sealed. */
+/**
+ * A chunk written as a multipart upload, in which each write adds parts. The object is not visible until it is sealed.
+ */
 final class S3Chunk implements OpenChunk {
     private final S3Requests requests;
     private final String key;
     private @Nullable Upload upload;
 
-    /** Whether the last write was so small that S3 accepts it as the last part only. */
+    /** Whether the previous write was below the minimum part size, which S3 allows only for the final part. */
     private boolean last;
 
     S3Chunk(S3Requests requests, String key) {
@@ -28,14 +30,14 @@ final class S3Chunk implements OpenChunk {
         if (last) {
             throw new StorageException(
                     Kind.BAD_REQUEST,
-                    "nothing can be written to " + key + " after a write of less than " + Upload.MINIMUM_PART_BYTES
-                            + " bytes; seal it, and collect more before you write to the next one");
+                    "cannot append to " + key + " after a write of less than " + Upload.MINIMUM_PART_BYTES
+                            + " bytes; seal the chunk and use larger writes for the next one");
         }
         Upload to = upload == null ? new Upload(requests, key) : upload;
         upload = to;
         if (to.partCount() + Upload.partsOf(bytes.readableBytes()) > Upload.MAX_PARTS) {
             throw new StorageException(
-                    Kind.BAD_REQUEST, key + " has as many parts as S3 allows; seal it, and write to another one");
+                    Kind.BAD_REQUEST, key + " has reached the S3 part limit; seal the chunk and write to another one");
         }
         to.add(bytes);
         last = bytes.readableBytes() < Upload.MINIMUM_PART_BYTES;

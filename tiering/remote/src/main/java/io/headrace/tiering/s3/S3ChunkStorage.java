@@ -26,18 +26,18 @@ import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /**
- * Stores chunks as objects of a bucket. An object is created by one request, which fails if there is one already, and is
- * never replaced. Parts that a dead writer has uploaded are invisible. They take room until the chunk is deleted, or until
- * the bucket's own rule for unfinished uploads applies.
+ * Stores chunks as objects in a bucket. An object is created by a single conditional request and is never overwritten.
+ * Parts uploaded by a crashed writer are invisible, but use space until the chunk is deleted or the bucket's lifecycle
+ * rule aborts the upload.
  */
 final class S3ChunkStorage extends BlockingChunkStorage {
     private static final Logger LOG = LoggerFactory.getLogger(S3ChunkStorage.class);
     private static final StorageTraits TRAITS = new StorageTraits(false, 256, Upload.MINIMUM_PART_BYTES, true, false);
 
-    /** Objects up to this size are put with one request. */
+    /** Objects up to this size are uploaded with a single request. */
     private static final int SINGLE_PUT_BYTES = 32 << 20;
 
-    /** S3 could copy more at once, but sends nothing while it copies, and a silent connection is given up. */
+    /** S3 allows larger copies, but sends no data while copying, so the idle connection would time out. */
     private static final long MAX_COPY_BYTES = 256 << 20;
 
     private static final int MAX_KEYS = 1_000;
@@ -56,10 +56,10 @@ final class S3ChunkStorage extends BlockingChunkStorage {
     }
 
     /**
-     * Opens a bucket. Sends no request yet. Credentials come from where the client of AWS looks for them: system
-     * properties, environment, profile files, the role of the machine.
+     * Opens a bucket without sending a request. Credentials come from the AWS SDK's default provider chain: system
+     * properties, environment variables, profile files or the instance role.
      *
-     * @throws StorageException BAD_REQUEST if there can be no client for this location
+     * @throws StorageException BAD_REQUEST if a client cannot be created for the location
      */
     public static S3ChunkStorage open(S3Location location, StorageOptions options) {
         return new S3ChunkStorage(S3Connection.to(location, options), location, options);
@@ -111,10 +111,10 @@ final class S3ChunkStorage extends BlockingChunkStorage {
             if (sink.isFull()) {
                 return;
             }
-            throw beyond(chunk, "it ends before " + (offset + length) + " (" + answer.contentRange() + ")");
+            throw beyond(chunk, "ends before offset " + (offset + length) + " (" + answer.contentRange() + ")");
         } catch (S3Failure e) {
             if (e.status() == S3Failure.RANGE_NOT_SATISFIABLE) {
-                throw beyond(chunk, "it ends before " + offset);
+                throw beyond(chunk, "ends before offset " + offset);
             }
             if (e.status() == S3Failure.NOT_FOUND && !e.code().equals("NoSuchBucket")) {
                 requests.verifyBucket();
@@ -133,7 +133,7 @@ final class S3ChunkStorage extends BlockingChunkStorage {
         return object.contentLength();
     }
 
-    /** Every object is sealed. */
+    /** Only returns the length, because an existing object is always sealed. */
     @Override
     protected long seal(ChunkName chunk) throws IOException {
         return length(chunk);
@@ -150,11 +150,11 @@ final class S3ChunkStorage extends BlockingChunkStorage {
         try {
             requests.abortAll(key);
         } catch (S3Failure e) {
-            // There is no such object, and nobody sees unfinished uploads of it.
+            // The object does not exist and incomplete uploads are invisible, so aborting them is optional.
             if (e.status() != S3Failure.NOT_IMPLEMENTED && e.status() != S3Failure.FORBIDDEN) {
                 throw e;
             }
-            LOG.debug("{} does not let unfinished uploads be ended", location, e);
+            LOG.debug("Aborting incomplete uploads is not permitted or not supported by {}", location, e);
         }
     }
 
@@ -216,7 +216,7 @@ final class S3ChunkStorage extends BlockingChunkStorage {
         for (int i = 0; i < sources.size(); i++) {
             long length = length(sources.get(i));
             if (length < lengths.get(i)) {
-                throw beyond(sources.get(i), "it has " + length + " bytes, not " + lengths.get(i));
+                throw beyond(sources.get(i), "has " + length + " bytes, expected at least " + lengths.get(i));
             }
         }
         if (total == 0) {
@@ -229,7 +229,7 @@ final class S3ChunkStorage extends BlockingChunkStorage {
     private void join(ChunkName target, List<ChunkName> sources, MergePlan plan) throws IOException {
         if (plan.parts().size() > Upload.MAX_PARTS) {
             throw new StorageException(
-                    Kind.BAD_REQUEST, "merging into " + target.name() + " takes more parts than S3 allows; merge less");
+                    Kind.BAD_REQUEST, "merge into " + target.name() + " exceeds the S3 part limit; merge fewer chunks");
         }
         Upload upload = new Upload(requests, key(target));
         try {
@@ -280,16 +280,17 @@ final class S3ChunkStorage extends BlockingChunkStorage {
 
     private StorageException exists(ChunkName chunk) {
         return new StorageException(
-                Kind.ALREADY_EXISTS, "there is a chunk " + chunk.name() + " already; use another name");
+                Kind.ALREADY_EXISTS, "chunk " + chunk.name() + " already exists; use a different name");
     }
 
     private StorageException absent(ChunkName chunk) {
         return new StorageException(
-                Kind.NOT_FOUND, "there is no chunk " + chunk.name() + " in " + location + "; check who deleted it");
+                Kind.NOT_FOUND,
+                "chunk " + chunk.name() + " does not exist in " + location
+                        + "; check whether it was deleted externally");
     }
 
     private static StorageException beyond(ChunkName chunk, String why) {
-        return new StorageException(
-                Kind.INVALID_OFFSET, "chunk " + chunk.name() + ": " + why + "; read no further than its end");
+        return new StorageException(Kind.INVALID_OFFSET, "chunk " + chunk.name() + " " + why);
     }
 }

@@ -17,7 +17,8 @@ import software.amazon.awssdk.services.s3.S3AsyncClient;
 import software.amazon.awssdk.services.s3.S3AsyncClientBuilder;
 
 /**
- * A client of S3 with its event loops. The client does not own the loops, because it would take two seconds to close them.
+ * An S3 client and its event loops. The loops are managed separately, because the client would take two seconds to shut
+ * them down.
  */
 final class S3Connection implements AutoCloseable {
     private static final int EVENT_LOOPS = 2;
@@ -35,9 +36,7 @@ final class S3Connection implements AutoCloseable {
         this.client = client;
     }
 
-    /**
-     * Makes a client for a location. Each of its calls, retries included, ends by the deadline of the storage at the latest.
-     */
+    /** Creates a client for a location. Each call, including retries, is bounded by the storage's deadline. */
     static S3Connection to(S3Location location, StorageOptions options) {
         Region region = region(location);
         SdkEventLoopGroup loops = SdkEventLoopGroup.builder()
@@ -50,8 +49,8 @@ final class S3Connection implements AutoCloseable {
             var unused = loops.eventLoopGroup().shutdownGracefully(0, 0, TimeUnit.SECONDS);
             throw new StorageException(
                     Kind.BAD_REQUEST,
-                    location + " cannot be opened in the region " + region + " (" + e.getMessage()
-                            + "); correct ?region=NAME in the address, or AWS_REGION",
+                    "cannot open " + location + " in region " + region + " (" + e.getMessage()
+                            + "); check ?region=NAME in the address, or AWS_REGION",
                     e);
         }
     }
@@ -62,10 +61,11 @@ final class S3Connection implements AutoCloseable {
                     ? new DefaultAwsRegionProviderChain().getRegion()
                     : Region.of(location.region());
         } catch (SdkClientException | IllegalArgumentException e) {
-            // Its message is a page long: it lists all the places that the client has searched.
+            // Omit the SDK's lengthy message, which lists every region provider that it tried.
             throw new StorageException(
                     Kind.BAD_REQUEST,
-                    "the region of " + location + " is not known: add ?region=NAME to the address, or set AWS_REGION",
+                    "cannot determine the region for " + location
+                            + "; add ?region=NAME to the address, or set AWS_REGION",
                     e);
         }
     }

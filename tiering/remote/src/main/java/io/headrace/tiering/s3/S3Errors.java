@@ -6,12 +6,12 @@ import io.headrace.tiering.StorageException.Kind;
 import java.io.IOException;
 import java.util.Set;
 
-/** Translates failed requests. */
+/** Translates S3 request failures into storage exceptions. */
 final class S3Errors {
     private static final int REDIRECT = 301;
     private static final int INSUFFICIENT_STORAGE = 507;
 
-    /** S3 itself never fills up; other servers that speak its protocol do. */
+    /** Out-of-space error codes of S3-compatible servers. Amazon S3 itself never fills up. */
     private static final Set<String> FULL =
             Set.of("XMinioStorageFull", "XMinioAdminBucketQuotaExceeded", "QuotaExceeded", "InsufficientStorage");
 
@@ -25,8 +25,8 @@ final class S3Errors {
         if (e.status() == INSUFFICIENT_STORAGE || FULL.contains(e.code())) {
             return new StorageException(
                     Kind.FULL,
-                    what + " failed: there is no room left in " + location + " (" + e.getMessage()
-                            + "); raise the quota, or shorten the retention of streams",
+                    what + " failed: no space left in " + location + " (" + e.getMessage()
+                            + "); raise the quota or reduce stream retention",
                     e);
         }
         if (e.code().equals("NoSuchBucket")) {
@@ -48,16 +48,14 @@ final class S3Errors {
         if (e.status() == S3Failure.FORBIDDEN) {
             return new StorageException(
                     Kind.UNAVAILABLE,
-                    what + " failed: access was denied (" + e.getMessage()
-                            + "); check the credentials, their rights and the clock",
+                    what + " failed: access denied (" + e.getMessage()
+                            + "); check the credentials, their permissions and the system clock",
                     e);
         }
         String message = e.getMessage();
         if (e.status() == 0 && message != null && message.contains("checksum")) {
             return new StorageException(
-                    Kind.CORRUPT,
-                    what + " failed: other bytes came than were stored (" + message + "); do not delete anything",
-                    e);
+                    Kind.CORRUPT, what + " failed: checksum mismatch (" + message + "); do not delete any objects", e);
         }
         return unavailable(what, e, location);
     }
@@ -65,16 +63,15 @@ final class S3Errors {
     static StorageException noBucket(String what, S3Location location, IOException e) {
         return new StorageException(
                 Kind.UNAVAILABLE,
-                what + " failed: there is no bucket " + location.bucket() + " (" + location
-                        + "); create it, or correct the address",
+                what + " failed: bucket " + location.bucket() + " does not exist (" + location
+                        + "); create the bucket or correct the address",
                 e);
     }
 
     private static StorageException unavailable(String what, IOException e, S3Location location) {
         return new StorageException(
                 Kind.UNAVAILABLE,
-                what + " failed (" + e.getMessage() + "); its outcome is unknown. Check " + location
-                        + ", and try again",
+                what + " failed (" + e.getMessage() + ") and the outcome is unknown; check " + location + " and retry",
                 e);
     }
 }

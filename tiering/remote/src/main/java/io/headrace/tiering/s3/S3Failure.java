@@ -5,7 +5,7 @@ import java.io.IOException;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 
-/** A request failed. */
+/** Signals a failed S3 request. */
 final class S3Failure extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -14,10 +14,10 @@ final class S3Failure extends IOException {
     static final int RANGE_NOT_SATISFIABLE = 416;
     static final int NOT_IMPLEMENTED = 501;
 
-    /** Status of the answer, or 0 if there was none. */
+    /** The HTTP status, or 0 if no response was received. */
     private final int status;
 
-    /** S3's own name of the error, or empty. */
+    /** The S3 error code, or an empty string. */
     private final String code;
 
     S3Failure(Throwable cause) {
@@ -40,7 +40,10 @@ final class S3Failure extends IOException {
         return code;
     }
 
-    /** Whether the object exists although it must not, or the server could not check that at the moment. */
+    /**
+     * Returns whether a conditional write failed, either because the object exists or because the server temporarily
+     * could not evaluate the condition.
+     */
     boolean isConditionFailed() {
         return status == 412 || status == 409;
     }

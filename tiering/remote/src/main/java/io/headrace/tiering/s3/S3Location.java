@@ -5,12 +5,12 @@ import java.net.URI;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bucket and prefix of the chunks, and how to reach them.
+ * The bucket, key prefix and connection settings of an S3 storage.
  *
- * @param prefix of the keys, empty or without {@code /} at its ends
- * @param endpoint of a server other than that of AWS, or null
- * @param region or null for the one that the environment says
- * @param pathStyle whether the bucket stands in the path of requests and not in the host name
+ * @param prefix the key prefix, without leading or trailing {@code /}; may be empty
+ * @param endpoint the endpoint of an S3-compatible server, or null for AWS
+ * @param region the region, or null to resolve it from the environment
+ * @param pathStyle whether requests specify the bucket in the path instead of the host name
  */
 record S3Location(
         String bucket,
@@ -19,12 +19,12 @@ record S3Location(
         @Nullable String region,
         boolean pathStyle) {
 
-    /** The key of a chunk, or of the beginning of one. */
+    /** Returns the object key for a chunk path or path prefix. */
     String key(String path) {
         return prefix.isEmpty() ? path : prefix + "/" + path;
     }
 
-    /** The path for which {@link #key} gives this key, or null if the key is outside this location. */
+    /** The inverse of {@link #key}. Returns null if the key is outside this location. */
     @Nullable
     String path(String key) {
         String start = key("");

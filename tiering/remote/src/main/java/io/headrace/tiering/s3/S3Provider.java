@@ -11,11 +11,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens a bucket:
+ * Opens an S3 bucket as a storage:
  *
  * <pre>
  * s3://bucket[/prefix][?region=eu-west-1][&amp;endpoint=http://127.0.0.1:9000][&amp;path-style=true]
- *     endpoint: of a server other than that of AWS; path-style: true by default if there is an endpoint
+ *     endpoint: URL of an S3-compatible server; path-style: defaults to true if an endpoint is set
  * </pre>
  */
 public final class S3Provider implements ChunkStorageProvider {
@@ -37,14 +37,14 @@ public final class S3Provider implements ChunkStorageProvider {
         Map<String, String> parameters = StorageAddress.parameters(address, Set.of(REGION, ENDPOINT, PATH_STYLE));
         String bucket = address.getAuthority();
         if (bucket == null) {
-            throw StorageAddress.wrong(address, "give a bucket, as in s3://bucket/prefix");
+            throw StorageAddress.wrong(address, "specify a bucket, as in s3://bucket/prefix");
         }
         String path = address.getPath() == null ? "" : address.getPath();
         String prefix = path.replaceAll("^/+|/+$", "");
         URI endpoint = endpoint(address, parameters.get(ENDPOINT));
         String region = parameters.get(REGION);
         boolean pathStyle = flag(address, parameters.get(PATH_STYLE), endpoint != null);
-        // Servers other than that of AWS do not care, but a request cannot be signed without a region.
+        // S3-compatible servers ignore the region, but request signing requires one.
         return new S3Location(
                 bucket, prefix, endpoint, region == null && endpoint != null ? "us-east-1" : region, pathStyle);
     }
@@ -53,7 +53,7 @@ public final class S3Provider implements ChunkStorageProvider {
         if (endpoint == null) {
             return null;
         }
-        String why = "its endpoint must look like http://host:port or https://host:port";
+        String why = "endpoint must have the form http://host:port or https://host:port";
         try {
             URI parsed = URI.create(endpoint);
             if (parsed.getHost() != null && ("http".equals(parsed.getScheme()) || "https".equals(parsed.getScheme()))) {
@@ -70,7 +70,7 @@ public final class S3Provider implements ChunkStorageProvider {
             return otherwise;
         }
         if (!value.equals("true") && !value.equals("false")) {
-            throw StorageAddress.wrong(address, PATH_STYLE + " is true or false, not " + value);
+            throw StorageAddress.wrong(address, PATH_STYLE + " must be true or false, got " + value);
         }
         return value.equals("true");
     }

@@ -20,21 +20,21 @@ import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
 import software.amazon.awssdk.services.s3.paginators.ListMultipartUploadsPublisher;
 
-/** Sends requests to one bucket and waits for the answers, on workers. Thread-safe. */
+/** A blocking client for one bucket, used by worker threads. Thread-safe. */
 final class S3Requests {
     /**
-     * Metadata of each object: an id of the attempt to create it. The client repeats a request whose answer was lost. By
-     * this id the attempt recognises an object that it has made itself.
+     * Object metadata key for the ID of the creation attempt. The SDK retries a request whose response was lost, and
+     * this ID lets the attempt recognize its own object.
      */
     static final String ATTEMPT = "attempt";
 
-    /** Not a name of a chunk, since those never begin with a dot. */
+    /** Cannot collide with a chunk, because escaped chunk names never start with a dot. */
     private static final String PROBE = ".create-once";
 
     private final S3AsyncClient client;
     private final S3Location location;
 
-    /** Whether the server has been seen to refuse to replace an object. */
+    /** Whether support for conditional writes has been verified. */
     private volatile boolean probed;
 
     S3Requests(S3AsyncClient client, S3Location location) {
@@ -51,21 +51,21 @@ final class S3Requests {
     }
 
     /**
-     * Waits for an answer. An interrupt cancels the request and is then cleared, so that the worker can still wait for
-     * requests that clean up.
+     * Waits for a response. An interrupt cancels the request and is not restored, so that the worker can still wait for
+     * cleanup requests.
      */
     <T> T await(CompletableFuture<T> answer) throws IOException {
         try {
             return answer.get();
         } catch (InterruptedException e) {
             answer.cancel(true);
-            throw new InterruptedIOException("interrupted while waiting for an answer");
+            throw new InterruptedIOException("interrupted while waiting for an S3 response");
         } catch (ExecutionException e) {
             throw new S3Failure(e.getCause() == null ? e : e.getCause());
         }
     }
 
-    /** The object of that key, or null if the server says that there is none. */
+    /** Returns the object's metadata, or null if the server reports that the object does not exist. */
     @Nullable
     HeadObjectResponse head(String key) throws IOException {
         try {
@@ -80,19 +80,22 @@ final class S3Requests {
         }
     }
 
-    /** Fails if the bucket is missing: a HEAD is answered then as for a missing object, which must not count as absent. */
+    /**
+     * Fails if the bucket does not exist. HEAD returns the same status for a missing bucket as for a missing object,
+     * but only the latter is NOT_FOUND.
+     */
     void verifyBucket() throws IOException {
         try {
             await(client.headBucket(request -> request.bucket(location.bucket())));
         } catch (S3Failure e) {
             if (e.status() == S3Failure.NOT_FOUND) {
-                throw S3Errors.noBucket("looking for a chunk", location, e);
+                throw S3Errors.noBucket("looking up a chunk", location, e);
             }
             throw e;
         }
     }
 
-    /** Creates an object of a single part. */
+    /** Creates an object with a single request. */
     void put(String key, ByteBuf bytes) throws IOException {
         String attempt = UUID.randomUUID().toString();
         try (ByteBufBody body = new ByteBufBody(bytes, bytes.readerIndex(), bytes.readableBytes())) {
@@ -110,9 +113,9 @@ final class S3Requests {
     }
 
     /**
-     * Sends a request that creates an object if there is none.
+     * Sends a request that creates an object only if it does not exist.
      *
-     * @throws StorageException ALREADY_EXISTS if there is one, and it was not this attempt that made it
+     * @throws StorageException ALREADY_EXISTS if the object exists and was not created by this attempt
      */
     void createOnce(String key, String attempt, Supplier<CompletableFuture<?>> request) throws IOException {
         try {
@@ -127,14 +130,14 @@ final class S3Requests {
             }
             if (!attempt.equals(there.metadata().get(ATTEMPT))) {
                 throw new StorageException(
-                        Kind.ALREADY_EXISTS, "there is an object " + key + " already; use another name", e);
+                        Kind.ALREADY_EXISTS, "object " + key + " already exists; use a different name", e);
             }
         }
     }
 
     /**
-     * Checks that the server refuses to replace an object. To be called before anything is created: a server that does not
-     * know the condition would ignore it.
+     * Verifies that the server supports conditional writes. Must be called before creating an object, because a server
+     * without support silently ignores the condition.
      */
     void verifyCreateOnce() throws IOException {
         String key = location.key(PROBE);
@@ -151,7 +154,7 @@ final class S3Requests {
         if (!probed) {
             throw new StorageException(
                     Kind.BAD_REQUEST,
-                    location + " replaces objects although it is asked not to (If-None-Match); use a server that knows"
+                    location + " ignores If-None-Match and overwrites existing objects; use a server that supports"
                             + " conditional writes");
         }
     }
@@ -167,7 +170,7 @@ final class S3Requests {
         }
     }
 
-    /** Aborts all unfinished uploads of this key. */
+    /** Aborts all incomplete multipart uploads for a key. */
     void abortAll(String key) throws IOException {
         ListMultipartUploadsPublisher pages = client.listMultipartUploadsPaginator(
                 request -> request.bucket(location.bucket()).prefix(key));

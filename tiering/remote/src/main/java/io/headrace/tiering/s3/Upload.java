@@ -15,9 +15,7 @@ import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.CopyPartResult;
 import software.amazon.awssdk.services.s3.model.UploadPartResponse;
 
-/**
- * One multipart upload: the object appears when it is completed. Used by one worker at a time.
- */
+/** A multipart upload. The object becomes visible on completion. Used by one worker at a time. */
 final class Upload {
     static final int MAX_PARTS = 10_000;
     static final int MINIMUM_PART_BYTES = 5 << 20;
@@ -49,12 +47,12 @@ final class Upload {
         return parts.size();
     }
 
-    /** Number of parts in which this many bytes are uploaded. */
+    /** Returns the number of parts used to upload the given number of bytes. */
     static int partsOf(int bytes) {
         return Math.max(1, bytes / PART_BYTES);
     }
 
-    /** Uploads bytes as one or several parts at the same time. They are durable when this returns. */
+    /** Uploads bytes as one or more concurrent parts. The parts are durable when this method returns. */
     void add(ByteBuf bytes) throws IOException {
         int count = partsOf(bytes.readableBytes());
         int left = bytes.readableBytes();
@@ -93,8 +91,8 @@ final class Upload {
     }
 
     /**
-     * Without the checksum that the client has sent with the part, and that S3 has verified: AWS takes it for a missing part unless the
-     * upload was begun with an algorithm (aws/aws-sdk-java-v2#6518).
+     * Describes an uploaded part, omitting the checksum that the SDK sent and S3 already verified. With a checksum, AWS
+     * reports the part as missing unless the upload was created with a checksum algorithm (aws/aws-sdk-java-v2#6518).
      */
     private static CompletedPart completed(int number, String eTag) {
         return CompletedPart.builder().partNumber(number).eTag(eTag).build();
@@ -114,7 +112,7 @@ final class Upload {
         parts.add(completed(number, answer.eTag()));
     }
 
-    /** Completes the upload, which creates the object. Fails if there is one by then. */
+    /** Completes the upload and creates the object. Fails if the object already exists. */
     void complete() throws IOException {
         requests.createOnce(
                 key,
@@ -127,7 +125,7 @@ final class Upload {
         completed = true;
     }
 
-    /** Aborts the upload unless it was completed, so that its parts take no room. */
+    /** Aborts the upload unless it was completed, to free the space used by its parts. */
     void close() {
         if (completed) {
             return;
@@ -136,7 +134,7 @@ final class Upload {
             requests.abort(key, id);
         } catch (IOException e) {
             LOG.info(
-                    "The unfinished upload of {} could not be aborted; it takes room until somebody deletes it",
+                    "Failed to abort the incomplete upload of {}; its parts use space until they are" + " deleted",
                     key,
                     e);
         }

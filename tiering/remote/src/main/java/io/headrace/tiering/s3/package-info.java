@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Chunks as objects of S3, or of a server that speaks its protocol. Workers wait for the requests, which the client of AWS
- * runs on two event loops of its own; those must never be blocked. The only package that knows the client of AWS.
+ * Stores chunks as objects in S3 or an S3-compatible service; the only package that uses the AWS SDK. Worker threads
+ * wait for requests, which the SDK runs on two dedicated event loops that must never be blocked.
  */
 @NullMarked
 package io.headrace.tiering.s3;

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Data of a partition on its way through storages of other servers, which fail and come back, and back. */
+/** Tests flushing to and reading from S3 and HDFS, including outages. */
 class RemoteTierTest {
     @TempDir
     Path directory;
@@ -36,7 +36,7 @@ class RemoteTierTest {
         }
     }
 
-    /** First without any failure: a cluster takes long to start. */
+    /** Also runs the failure-free lifecycle first, because starting a cluster is slow. */
     @Test
     @Tag("long")
     void hdfsLosesADataNodeAndItsNameNodeIsStartedAgain() throws Exception {
@@ -87,7 +87,8 @@ class RemoteTierTest {
             partition.appendToBoth(5);
             cluster.stopNameNode();
             partition.appendToBoth(10);
-            partition.until("it says so", () -> partition.status.state() == TierStatus.State.FAILING);
+            partition.until(
+                    "the storage is reported as failing", () -> partition.status.state() == TierStatus.State.FAILING);
             assertThat(partition.status.problem()).isNotEmpty();
             partition.crash();
             Rig.Answer early =
@@ -96,7 +97,7 @@ class RemoteTierTest {
             partition.appendToBoth(5);
             assertThat(early.isPending()).isTrue();
             cluster.startNameNode();
-            partition.until("what was asked for early is answered", () -> !early.isPending());
+            partition.until("the read submitted during the outage completes", () -> !early.isPending());
             partition.checkBoth();
         }
     }

@@ -108,7 +108,7 @@ final class HdfsChunkStorageTest extends ChunkStorageContract {
         writer.seal();
     }
 
-    /** A writer whose process has stopped to renew its lease, but not to live. */
+    /** Simulates a writer that is still running but has stopped renewing its lease. */
     @Test
     void theLeaseOfAnAbandonedChunkIsTaken() throws IOException {
         Chunks abandoned = chunks();
@@ -124,7 +124,10 @@ final class HdfsChunkStorageTest extends ChunkStorageContract {
         assertThat(owner.read(name("a"), 0, 3 * MIB / 2)).isEqualTo(Bytes.of(1, 3 * MIB / 2));
     }
 
-    /** Between the steps of a merge: the target exists and is empty, or a source is open or too long. */
+    /**
+     * Starts from the intermediate states of a merge: an empty target, an open source and a source longer than its
+     * slice.
+     */
     @Test
     void anInterruptedMergeIsFinishedWhenItIsRepeated() throws IOException {
         Chunks chunks = chunks();
@@ -142,7 +145,7 @@ final class HdfsChunkStorageTest extends ChunkStorageContract {
         assertThat(chunks.merge(name("target"), sources)).isEqualTo(MIB + 900);
     }
 
-    /** The name node consumes nothing that a snapshot has. */
+    /** The NameNode does not concatenate files that are part of a snapshot. */
     @Test
     void chunksInASnapshotAreNotMerged() throws IOException {
         Chunks chunks = chunks();

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Authentication against a real KDC (Apache Kerby) and an HDFS that requires it. */
+/** Tests authentication against a real KDC (Apache Kerby) and a Kerberos-secured HDFS cluster. */
 @Tag("long")
 final class KerberosTest {
     private static final String KRB5_CONF = "java.security.krb5.conf";

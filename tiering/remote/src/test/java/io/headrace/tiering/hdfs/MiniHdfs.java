@@ -11,7 +11,7 @@ import org.apache.hadoop.hdfs.HdfsConfiguration;
 import org.apache.hadoop.hdfs.MiniDFSCluster;
 import org.apache.hadoop.hdfs.protocol.HdfsConstants;
 
-/** A name node and a data node in this JVM, on 127.0.0.1. Blocks have a mebibyte, so that chunks have several. */
+/** An in-process NameNode and DataNode on 127.0.0.1. The block size is 1 MiB, so that chunks span multiple blocks. */
 public final class MiniHdfs implements AutoCloseable {
     static final int BLOCK_BYTES = 1 << 20;
 
@@ -37,7 +37,7 @@ public final class MiniHdfs implements AutoCloseable {
         return new MiniHdfs(cluster);
     }
 
-    /** Host and port of the name node. */
+    /** Returns the NameNode address as {@code host:port}. */
     public String address() {
         return "127.0.0.1:" + cluster.getNameNodePort();
     }
@@ -54,17 +54,17 @@ public final class MiniHdfs implements AutoCloseable {
         cluster.shutdownNameNode(0);
     }
 
-    /** Starts the name node again, at the same address. */
+    /** Restarts the NameNode at the same address. */
     public void startNameNode() throws IOException {
         cluster.restartNameNode(0, true);
     }
 
-    /** Ends one data node for ever. */
+    /** Stops one DataNode permanently. */
     public void loseDataNode() {
         cluster.stopDataNode(0);
     }
 
-    /** A directory with the configuration files that a client needs. */
+    /** Writes the client configuration to a directory and returns that directory. */
     public static Path writeConfiguration(Path directory) throws IOException {
         return writeConfiguration(directory, 1);
     }

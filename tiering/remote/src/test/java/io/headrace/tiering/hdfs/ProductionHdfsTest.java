@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** HDFS as it is deployed: two NameNodes, three DataNodes, and the default block size and replication. */
+/** Tests a production-like HDFS cluster: two NameNodes, three DataNodes, and the default block size and replication. */
 @Tag("long")
 final class ProductionHdfsTest {
     private static final int MIB = 1 << 20;

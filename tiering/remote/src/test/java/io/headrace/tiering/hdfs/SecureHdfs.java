@@ -10,14 +10,14 @@ import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.hdfs.MiniDFSCluster;
 import org.apache.hadoop.security.UserGroupInformation;
 
-/** HDFS with Kerberos. It needs a process of its own, because Hadoop has one login per JVM. */
+/** A Kerberos-secured HDFS cluster. Runs in a separate process, because Hadoop has one login per JVM. */
 final class SecureHdfs {
     private SecureHdfs() {}
 
     /**
-     * Runs until standard input ends.
+     * Runs until standard input is closed.
      *
-     * @param arguments the configuration directory, in which the file {@code port} appears when HDFS is ready
+     * @param arguments the configuration directory, in which a {@code port} file is created when HDFS is ready
      */
     public static void main(String[] arguments) throws IOException {
         Path directory = Path.of(arguments[0]);

@@ -68,7 +68,7 @@ final class ByteBufBodyTest {
         assertThat(receiver.ended).isEqualTo("complete");
     }
 
-    /** Asks for so many pieces, and for one more with each that comes. */
+    /** Requests the initial demand, then one more buffer for each buffer received. */
     private static final class Receiver implements Subscriber<ByteBuffer> {
         private final int demand;
         private final ByteArrayOutputStream received = new ByteArrayOutputStream();
@@ -107,12 +107,12 @@ final class ByteBufBodyTest {
 
         @Override
         public void onError(Throwable error) {
-            ended = ended == null ? "error" : "ended twice";
+            ended = ended == null ? "error" : "terminated twice";
         }
 
         @Override
         public void onComplete() {
-            ended = ended == null ? "complete" : "ended twice";
+            ended = ended == null ? "complete" : "terminated twice";
         }
     }
 }

@@ -97,12 +97,12 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
         return ChunkStorages.open(TestS3Server.address("http://" + silent.address(), "b", "p"), options);
     }
 
-    /** Address of a server that answers each request so. */
+    /** Starts a stub server that responds with a fixed status and error code, and returns its storage address. */
     private URI answering(int status, String code) throws IOException {
         return answering(request -> status, code);
     }
 
-    /** Address of a server that answers a request with the status that is told for it. */
+    /** Starts a stub server that computes the status for each request, and returns its storage address. */
     private URI answering(ToIntFunction<HttpExchange> statuses, String code) throws IOException {
         byte[] body =
                 ("<Error><Code>" + code + "</Code><Message>as told</Message></Error>").getBytes(StandardCharsets.UTF_8);
@@ -119,7 +119,7 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
                 "p");
     }
 
-    /** Returns its endpoint. */
+    /** Starts an HTTP server and returns its endpoint. */
     private String serve(HttpHandler handler) throws IOException {
         HttpServer http = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 100);
         http.createContext("/", exchange -> {
@@ -161,7 +161,9 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
         assertFails(Kind.ALREADY_EXISTS, () -> chunks.put(name("large"), bytes));
     }
 
-    /** Unlike the server of the other tests, AWS answers each part with its checksum, and refuses that at the end. */
+    /**
+     * Unlike the test server, AWS returns a checksum for each part and rejects that checksum in the completion request.
+     */
     @Test
     void anUploadThatWasBegunWithoutAnAlgorithmNamesNoChecksums() throws IOException {
         AtomicReference<String> lastRequest = new AtomicReference<>("");
@@ -243,7 +245,7 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
                 .toList();
     }
 
-    /** The client of AWS repeats a request whose answer is lost, and is then told that the object exists. */
+    /** The AWS SDK retries a request whose response was lost, and the retry fails because the object exists. */
     @Test
     void aRepeatedRequestFindsWhatItHasMadeItself() throws Exception {
         AtomicInteger lost = new AtomicInteger();
@@ -262,7 +264,7 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
 
                     private String lose(String answer) {
                         if (lost.incrementAndGet() % 2 == 1) {
-                            throw new UncheckedIOException(new IOException("the answer is lost"));
+                            throw new UncheckedIOException(new IOException("simulated lost response"));
                         }
                         return answer;
                     }
@@ -311,7 +313,7 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
         assertFails(Kind.BAD_REQUEST, () -> moved.read(name("a"), 0, 1));
     }
 
-    /** Few rules of access allow to list uploads. */
+    /** Few access policies allow listing multipart uploads. */
     @Test
     void whatIsAbsentIsDeletedWhereUploadsMayNotBeListed() throws IOException {
         URI address = answering(

@@ -14,7 +14,7 @@ import org.gaul.s3proxy.blobstore.BlobStore;
 import org.gaul.s3proxy.blobstore.options.CreateContainerOptions;
 import org.gaul.s3proxy.nio2blob.FilesystemNio2BlobStore;
 
-/** A server of S3 in this JVM, on 127.0.0.1, that keeps objects in a directory and checks signatures. */
+/** An in-process S3 server on 127.0.0.1 that stores objects in a directory and verifies request signatures. */
 public final class TestS3Server {
     static final String BUCKET = "chunks";
     private static final String ACCESS_KEY = "test-access-key";
@@ -32,7 +32,7 @@ public final class TestS3Server {
         return start(directory, store -> store);
     }
 
-    /** @param wrapping puts something between the server and its directory */
+    /** @param wrapping decorates the server's blob store */
     static TestS3Server start(Path directory, UnaryOperator<BlobStore> wrapping) throws Exception {
         Files.createDirectories(directory);
         FilesystemNio2BlobStore store = new FilesystemNio2BlobStore(directory.toString());
@@ -55,12 +55,12 @@ public final class TestS3Server {
                 "s3://" + bucket + "/" + prefix + "?endpoint=" + URLEncoder.encode(endpoint, StandardCharsets.UTF_8));
     }
 
-    /** Where the server keeps an object. */
+    /** Returns the file that stores an object. */
     Path object(String key) {
         return directory.resolve(BUCKET).resolve(key);
     }
 
-    /** What the client of AWS finds its credentials in. */
+    /** Returns the system properties that supply credentials to the AWS SDK. */
     public static Map<String, String> properties() {
         return Map.of("aws.accessKeyId", ACCESS_KEY, "aws.secretAccessKey", SECRET_KEY);
     }
