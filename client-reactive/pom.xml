@@ -9,7 +9,7 @@
   </parent>
   <artifactId>headrace-client-reactive</artifactId>
   <name>Headrace Client</name>
-  <description>The reactive client. Its tests against a server are in the module of the server, which is built on it.</description>
+  <description>The reactive client. Integration tests are in the server module, which depends on this one.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
@@ -37,7 +37,7 @@
       <artifactId>reactive-streams</artifactId>
     </dependency>
     <dependency>
-      <!-- For JsonSerializer alone: who uses that has it. -->
+      <!-- Only needed by JsonSerializer, whose users already depend on it. -->
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
       <optional>true</optional>

@@ -11,7 +11,7 @@
   <artifactId>headrace-connectors</artifactId>
   <packaging>pom</packaging>
   <name>Headrace Connectors</name>
-  <description>How the connectors are built and tested.</description>
+  <description>Shared build and test configuration for the connectors.</description>
 
   <modules>
     <module>common</module>
@@ -22,7 +22,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Who uses a published connector needs its parent, too. -->
+        <!-- Users of a published connector also need its parent POM. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-deploy-plugin</artifactId>
         <inherited>false</inherited>
@@ -34,7 +34,7 @@
     <pluginManagement>
       <plugins>
         <plugin>
-          <!-- Each connector is one jar among others' versions of the same libraries. -->
+          <!-- Connectors are shaded because they run alongside other versions of the same libraries. -->
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-shade-plugin</artifactId>
           <executions>
@@ -51,16 +51,16 @@
                   <excludes>
                     <exclude>org.slf4j:*</exclude>
                     <exclude>org.jspecify:*</exclude>
-                    <!-- Annotations that nothing needs at run time. -->
+                    <!-- Annotations that are not needed at run time. -->
                     <exclude>com.google.code.findbugs:*</exclude>
                     <exclude>com.google.errorprone:*</exclude>
                     <exclude>com.google.j2objc:*</exclude>
                     <exclude>org.checkerframework:*</exclude>
-                    <!-- For gRPC as JSON, which clients do not speak. -->
+                    <!-- Only needed for gRPC over JSON, which clients do not use. -->
                     <exclude>com.google.protobuf:protobuf-java-util</exclude>
                     <exclude>com.google.guava:*</exclude>
                     <exclude>com.google.code.gson:*</exclude>
-                    <!-- Libraries for each platform, which Spark has and the client does without. -->
+                    <!-- Native libraries: Spark ships its own and the client does not need them. -->
                     <exclude>io.netty:netty-tcnative*</exclude>
                     <exclude>io.netty:netty-transport-native-epoll</exclude>
                     <exclude>io.netty:netty-transport-native-kqueue</exclude>
@@ -113,9 +113,9 @@
                       <exclude>META-INF/*.DSA</exclude>
                       <exclude>META-INF/*.RSA</exclude>
                       <exclude>module-info.class</exclude>
-                      <!-- Classes for newer versions of Java are not found under other names; each has one for all versions. -->
+                      <!-- Multi-release classes are not found after relocation; each has a base version. -->
                       <exclude>META-INF/versions/**</exclude>
-                      <!-- For tools that build programs. -->
+                      <!-- Build tool metadata. -->
                       <exclude>META-INF/maven/**</exclude>
                       <exclude>META-INF/native-image/**</exclude>
                       <exclude>META-INF/proguard/**</exclude>
@@ -135,11 +135,11 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
           <configuration>
-            <!-- So that these tests run alone, if all others are left out by -DskipTests. -->
+            <!-- Allows running only these tests, with -DskipTests skipping all others. -->
             <skipTests>false</skipTests>
             <forkCount>1</forkCount>
-            <!-- Shading has moved the project to where its new pom is, and put the one jar in place of the classes. Tests of classes need
-                 them under their own names; those of the jar name it. -->
+            <!-- Shading moves the base directory to that of the reduced POM and replaces the classes with the shaded jar. Unit tests need
+                 the unrelocated classes; tests of the jar reference it explicitly. -->
             <workingDirectory>${project.basedir}</workingDirectory>
             <classesDirectory>${project.build.outputDirectory}</classesDirectory>
             <argLine>-Xmx2g ${test.compilers} -Djava.net.preferIPv4Stack=true</argLine>
@@ -172,7 +172,7 @@
         <module>spark-jobs</module>
       </modules>
       <dependencies>
-        <!-- Only so that the server is packaged before these tests run: a pom adds nothing to the class path. -->
+        <!-- Ensures that the server is packaged first; a POM dependency adds nothing to the class path. -->
         <dependency>
           <groupId>io.headrace</groupId>
           <artifactId>headrace-server</artifactId>
@@ -196,7 +196,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- Besides, processes die again and again:
+    <!-- Also kills processes repeatedly:
          mvn verify -Pconnectors,faults -pl client-reactive/connectors/common,client-reactive/connectors/flink -am -DskipTests
          -Dit.test='Killed*IT,ScalingStepsIT' -Dfailsafe.failIfNoSpecifiedTests=false
          FailingJobIT takes an hour. Two cases need Debian's package libfaketime. -->

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>headrace-mirror</artifactId>
   <name>Headrace Mirror</name>
-  <description>Follows streams of another server. Its tests against servers are in the modules server and compatibility.</description>
+  <description>Mirrors streams from another server. Integration tests are in the server and compatibility modules.</description>
 
   <dependencies>
     <dependency>

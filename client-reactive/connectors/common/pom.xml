@@ -9,7 +9,7 @@
   </parent>
   <artifactId>headrace-connector-common</artifactId>
   <name>Headrace Connectors, common</name>
-  <description>What the connectors for Flink and Spark share: it is a part of the jar of each. Its tests have a server for theirs.</description>
+  <description>Shared code bundled into the Flink and Spark connector jars. Also provides a server fixture for their tests.</description>
 
   <dependencies>
     <dependency>

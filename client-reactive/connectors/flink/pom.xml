@@ -9,11 +9,11 @@
   </parent>
   <artifactId>headrace-connector-flink</artifactId>
   <name>Headrace Connector for Flink</name>
-  <description>Reads and writes streams in jobs of Apache Flink 2. One jar, which has all that it needs under names of its own.</description>
+  <description>Reads and writes streams in Apache Flink 2 jobs. A single jar with shaded dependencies.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
-    <!-- Where the jar has the classes that it brings along. -->
+    <!-- Package prefix for relocated dependencies. -->
     <shaded.packages>io.headrace.flink.shaded</shaded.packages>
   </properties>
 
@@ -23,7 +23,7 @@
       <artifactId>headrace-connector-common</artifactId>
     </dependency>
 
-    <!-- Flink has these. -->
+    <!-- Provided by Flink. -->
     <dependency>
       <groupId>org.apache.flink</groupId>
       <artifactId>flink-streaming-java</artifactId>
@@ -125,7 +125,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Another connector, to be added beside ours. -->
+      <!-- A second connector, to test coexistence. -->
       <groupId>org.apache.flink</groupId>
       <artifactId>flink-sql-connector-kafka</artifactId>
       <version>5.0.0-2.2</version>
@@ -139,7 +139,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <!-- Else the next build finds the jar that has everything, and puts that into it once more. -->
+          <!-- Otherwise the next build would shade the already shaded jar. -->
           <forceCreation>true</forceCreation>
         </configuration>
       </plugin>
@@ -156,7 +156,7 @@
       <build>
         <plugins>
           <plugin>
-            <!-- So that the tests in spark-jobs can start Flink: its jars, without what the connector's jar is made of. -->
+            <!-- Lets the spark-jobs tests start Flink. Excludes the dependencies bundled in the connector jar. -->
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-dependency-plugin</artifactId>
             <executions>

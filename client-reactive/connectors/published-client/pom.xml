@@ -9,9 +9,9 @@
   </parent>
   <artifactId>headrace-connector-published-client</artifactId>
   <name>Headrace Connectors, Pravega's client</name>
-  <description>A program with the published client, which tests of the connectors start. Its libraries do not go with those of Spark or Flink.</description>
+  <description>A Pravega client application launched by the connector tests. Its dependencies conflict with those of Spark and Flink.</description>
 
-  <!-- The client's own versions. -->
+  <!-- Use the Pravega client's dependency versions. -->
   <properties>
     <netty.version>4.1.86.Final</netty.version>
     <protobuf.version>3.21.12</protobuf.version>

@@ -9,11 +9,11 @@
   </parent>
   <artifactId>headrace-connector-spark-jobs</artifactId>
   <name>Headrace Jobs in Spark</name>
-  <description>Runs what docs/guides/spark.md prints, and jobs beside other programs, on the oldest Spark that the connector is for, with the jar as users have it.</description>
+  <description>Runs the examples in docs/guides/spark.md and interoperability jobs with the shaded jar on the oldest supported Spark version.</description>
 
   <properties>
     <spark.version>4.1.4</spark.version>
-    <!-- What this version comes with: the jar brings others. -->
+    <!-- Versions shipped with this Spark release; the connector jar bundles different ones. -->
     <netty.version>4.2.7.Final</netty.version>
     <jackson.version>2.21.2</jackson.version>
     <protobuf.version>4.33.0</protobuf.version>
@@ -57,7 +57,7 @@
       </exclusions>
     </dependency>
 
-    <!-- Only so that they are built before: their programs run in processes of their own. -->
+    <!-- For build order only: these modules run in separate processes. -->
     <dependency>
       <groupId>io.headrace</groupId>
       <artifactId>headrace-connector-flink</artifactId>

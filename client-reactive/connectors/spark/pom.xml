@@ -9,11 +9,11 @@
   </parent>
   <artifactId>headrace-connector-spark</artifactId>
   <name>Headrace Connector for Spark</name>
-  <description>Reads and writes streams in Apache Spark 4. One jar, which has all that it needs under names of its own.</description>
+  <description>Reads and writes streams in Apache Spark 4. A single jar with shaded dependencies.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
-    <!-- Where the jar has the classes that it brings along. -->
+    <!-- Package prefix for relocated dependencies. -->
     <shaded.packages>io.headrace.spark.shaded</shaded.packages>
   </properties>
 
@@ -23,7 +23,7 @@
       <artifactId>headrace-connector-common</artifactId>
     </dependency>
 
-    <!-- Spark has this. -->
+    <!-- Provided by Spark. -->
     <dependency>
       <groupId>org.apache.spark</groupId>
       <artifactId>spark-sql_2.13</artifactId>
@@ -62,7 +62,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <!-- Else the next build finds the jar that has everything, and puts that into it once more. -->
+          <!-- Otherwise the next build would shade the already shaded jar. -->
           <forceCreation>true</forceCreation>
         </configuration>
       </plugin>

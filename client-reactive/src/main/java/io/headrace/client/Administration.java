@@ -23,8 +23,10 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Manages scopes, streams and key-value tables. Calls begin on subscription, are retried while no controller answers,
- * and fail with a {@link HeadraceException}.
+ * Manages scopes, streams and key-value tables. Thread-safe.
+ *
+ * <p>Operations start on subscription and deliver their results on an event loop. While no controller is reachable,
+ * they are retried until {@link ClientOptions#deadline} expires. Failures are signalled as {@link HeadraceException}s.
  */
 public final class Administration {
     private static final Duration SCALE_POLL = Duration.ofMillis(50);
@@ -42,133 +44,166 @@ public final class Administration {
     }
 
     /**
-     * Creates a scope; false if it is there already. After a lost connection that may be because this very call has created
-     * it.
+     * Creates a scope. Emits false if it already exists, which can also happen when a successful request is retried
+     * after a connection loss.
      */
     public Single<Boolean> createScope(String scope) {
         return resources.loop().single(() -> scopes.create(scope));
     }
 
+    /** Emits true if the scope exists. */
     public Single<Boolean> scopeExists(String scope) {
         return resources.loop().single(() -> scopes.exists(scope));
     }
 
-    /** All scopes, including those of the system. */
+    /** Lists the names of all scopes, including system scopes. */
     public Flowable<String> scopes() {
         return Page.all(resources.loop(), "", scopes::list);
     }
 
     /**
-     * Deletes an empty scope; false if there is none. After a lost connection that may be because this very call has deleted
-     * it. {@link ConflictException} if it is not empty.
+     * Deletes an empty scope. Emits false if it does not exist, which can also happen when a successful request is
+     * retried after a connection loss. Fails with {@link ConflictException} if the scope is not empty.
      */
     public Single<Boolean> deleteScope(String scope) {
         return resources.loop().single(() -> scopes.delete(scope, false));
     }
 
-    /** Deletes a scope and everything in it; true also if there is none. */
+    /**
+     * Deletes a scope and all its contents. Emits true even if the scope does not exist. Fails with
+     * {@link RejectedException} if a stream in the scope has prepared transactions.
+     */
     public Single<Boolean> deleteScopeRecursively(String scope) {
         return resources.loop().single(() -> scopes.delete(scope, true));
     }
 
-    /** The streams of a scope, including internal ones, whose names begin with an underscore. */
+    /**
+     * Lists the streams in a scope, including internal streams, whose names start with an underscore. Fails with
+     * {@link NotFoundException} if the scope does not exist.
+     */
     public Flowable<StreamName> streams(String scope) {
         return Page.all(resources.loop(), "", from -> scopes.streams(scope, from));
     }
 
-    /** The streams of a scope that have a tag. */
+    /** Lists the streams in a scope that have the given tag. */
     public Flowable<StreamName> streamsWithTag(String scope, String tag) {
         return Page.all(resources.loop(), "", from -> scopes.streamsWithTag(scope, tag, from));
     }
 
     /**
-     * Creates a key-value table; false if it is there already, whatever its settings. After a lost connection that may be
-     * because this very call has created it.
+     * Creates a key-value table. Emits false if it already exists, regardless of its configuration. This can also
+     * happen when a successful request is retried after a connection loss. Fails with {@link NotFoundException} if the
+     * scope does not exist.
      */
     public Single<Boolean> createTable(TableName table, TableConfiguration settings) {
         return resources.loop().single(() -> tables.create(table, settings));
     }
 
+    /** Emits a table's configuration. Fails with {@link NotFoundException} if the table does not exist. */
     public Single<TableConfiguration> configuration(TableName table) {
         return resources.loop().single(() -> tables.configuration(table));
     }
 
-    /** The key-value tables of a scope. */
+    /** Lists the key-value tables in a scope. */
     public Flowable<TableName> tables(String scope) {
         return Page.all(resources.loop(), "", from -> tables.list(scope, from));
     }
 
     /**
-     * Deletes a key-value table with all that is in it; false if there is none. After a lost connection that may be because
-     * this very call has deleted it.
+     * Deletes a key-value table and all its entries. Emits false if it does not exist, which can also happen when a
+     * successful request is retried after a connection loss.
      */
     public Single<Boolean> deleteTable(TableName table) {
         return resources.loop().single(() -> tables.delete(table));
     }
 
     /**
-     * Creates a stream; false if it is there already, whatever its settings. After a lost connection that may be because
-     * this very call has created it.
+     * Creates a stream. Emits false if it already exists, regardless of its configuration. This can also happen when a
+     * successful request is retried after a connection loss. Fails with {@link NotFoundException} if the scope does not
+     * exist.
      */
     public Single<Boolean> createStream(StreamName stream, StreamConfiguration settings) {
         return resources.loop().single(() -> streams.create(stream, settings));
     }
 
+    /** Emits true if the stream exists. */
     public Single<Boolean> streamExists(StreamName stream) {
         return resources.loop().single(() -> streams.exists(stream));
     }
 
+    /** Emits a stream's configuration. Fails with {@link NotFoundException} if the stream does not exist. */
     public Single<StreamConfiguration> configuration(StreamName stream) {
         return resources.loop().single(() -> streams.configuration(stream));
     }
 
-    /** Replaces the settings of a stream. If its number of segments does not fit the new ones, the stream is scaled. */
+    /**
+     * Replaces a stream's configuration. The stream is scaled if its segment count does not satisfy the new scaling
+     * policy. Fails with {@link NotFoundException} if the stream does not exist.
+     */
     public Completable updateStream(StreamName stream, StreamConfiguration settings) {
         return resources.loop().completable(() -> streams.update(stream, settings));
     }
 
-    /** The segments that are open for writing, in the order of their key ranges; none if the stream is sealed. */
+    /**
+     * Emits the segments that are open for writing, ordered by key range. The list is empty if the stream is sealed.
+     * Fails with {@link NotFoundException} if the stream does not exist.
+     */
     public Single<List<StreamSegment>> currentSegments(StreamName stream) {
         return resources.loop().single(() -> resources.streams().currentSegments(stream));
     }
 
-    /** The segments that a stream had from one scaling to the next, in the epoch that {@link StreamSegment#id} has. */
+    /**
+     * Emits the segments of an epoch, the period between two scaling operations.
+     *
+     * @param epoch the epoch number, as encoded in {@link StreamSegment#id}
+     */
     public Single<List<StreamSegment>> segments(StreamName stream, int epoch) {
         return resources.loop().single(() -> resources.streams().epochSegments(stream, epoch));
     }
 
-    /** Where a segment ends now, in bytes from its beginning, whether or not that was deleted since. */
+    /**
+     * Emits the current length of a segment in bytes, including truncated data. Fails with {@link NotFoundException} if
+     * the segment has been deleted.
+     *
+     * @param segment the segment ID
+     */
     public Single<Long> segmentLength(StreamName stream, long segment) {
         return resources.loop().single(() -> Segments.info(resources, Segments.nameOf(stream, segment))
                 .map(StreamSegmentInfo::writeOffset));
     }
 
     /**
-     * The segments that take over from one that was read to its end; none if the whole stream is sealed. A reader that keeps the
-     * order for each routing key begins with one of them when it has read all of its predecessors. Fails with {@link
-     * NotFoundException} if the stream was deleted, even if there is another one of that name.
+     * Emits the successors of a fully read segment, or an empty list at the end of a sealed stream. To preserve per-key
+     * order, read all predecessors of a successor before reading the successor. Fails with {@link NotFoundException} if
+     * the stream was deleted, even if it has since been recreated.
+     *
+     * @param segment the segment ID
      */
     public Single<List<Successor>> successors(StreamName stream, long segment) {
         return resources.loop().single(() -> resources.streams().successors(stream, segment));
     }
 
     /**
-     * Where events begin near any offsets: for each segment the first place that the server knows, at the offset or behind it, or
-     * the present length of the segment if it knows none. So a part of a segment can be read that begins and ends there. Places
-     * are at most 16 MiB apart, or a 500th of the segment if that is more, or what was written within a second. Segments that are
-     * gone are left out. Only servers of Headrace know this; see {@link RejectedException}.
+     * Aligns arbitrary offsets to event boundaries, for use as the bounds of a {@link SegmentRange}. For each segment,
+     * the result holds the first indexed boundary at or after the given offset, or the current segment length if no
+     * such boundary is indexed. Deleted segments are omitted.
      *
-     * @param offsets by segment id
+     * <p>The distance between indexed boundaries is at most 16 MiB, 1/500 of the segment length or one second of
+     * writes, whichever is largest. Requires a Headrace server; fails with {@link RejectedException} otherwise.
+     *
+     * @param offsets byte offsets, keyed by segment ID
      */
     public Single<Map<Long, Long>> eventsFrom(StreamName stream, Map<Long, Long> offsets) {
         return resources.loop().single(() -> resources.streams().eventsFrom(stream, offsets));
     }
 
     /**
-     * Scales a stream by hand: replaces some of its segments. Completes when the new segments take data.
+     * Scales a stream manually by replacing some of its segments. Completes when the new segments accept writes. Fails
+     * with {@link ConflictException} if the segments are not current or the stream would fall below its minimum segment
+     * count.
      *
-     * @param segments ids of the current segments to replace, which will be sealed
-     * @param ranges key ranges of the new segments; together they must cover exactly what the old segments cover
+     * @param segments the IDs of the current segments to seal and replace
+     * @param ranges the key ranges of the new segments, which must cover exactly the same keys as the replaced segments
      */
     public Completable scale(StreamName stream, Set<Long> segments, List<KeyRange> ranges) {
         return resources.loop().completable(() -> streams.scale(stream, segments, ranges)
@@ -189,7 +224,7 @@ public final class Administration {
                                 scaled.complete();
                             } else if (System.nanoTime() - endNanos > 0) {
                                 scaled.fail(new UnavailableException(
-                                        "scaling " + stream + " did not finish before the deadline"));
+                                        "timed out waiting for stream " + stream + " to scale"));
                             } else {
                                 resources.loop().after(SCALE_POLL, () -> awaitScaled(stream, epoch, endNanos, scaled));
                             }
@@ -197,7 +232,10 @@ public final class Administration {
                         scaled::fail);
     }
 
-    /** Where the stream begins now: its oldest data. */
+    /**
+     * Emits the stream cut at the oldest retained data. Fails with {@link NotFoundException} if the stream does not
+     * exist.
+     */
     public Single<StreamCut> head(StreamName stream) {
         return resources
                 .loop()
@@ -205,7 +243,7 @@ public final class Administration {
                 .map(offsets -> new StreamCut(stream, offsets));
     }
 
-    /** Where the stream ends now; if it is sealed, where it has ended for good. */
+    /** Emits the stream cut at the current end of the stream. The cut is final if the stream is sealed. */
     public Single<StreamCut> tail(StreamName stream) {
         return resources
                 .loop()
@@ -214,10 +252,11 @@ public final class Administration {
     }
 
     /**
-     * When the first byte behind each place of a cut was written, by segment id, in whole seconds; segments without data behind
-     * their place are left out. Of old data it is the earliest time that is possible, see {@link ReadFrom#time}.
+     * Emits the write time of the first byte after each offset in a cut, keyed by segment ID, with a precision of one
+     * second. Segments with no data after the offset are omitted. For older data the time is a lower bound; see
+     * {@link ReadFrom#time}.
      *
-     * @param cut may be places in any segments of the stream, not only in those of one moment
+     * @param cut offsets in any of the stream's segments, which may belong to different epochs
      */
     public Single<Map<Long, Instant>> timesOf(StreamCut cut) {
         return resources
@@ -230,25 +269,32 @@ public final class Administration {
                 });
     }
 
-    /** Deletes all data before the cut. */
+    /**
+     * Deletes all data before the cut. Fails with {@link ConflictException} if the cut is outside the retained data or
+     * another truncation is in progress.
+     */
     public Completable truncate(StreamCut cut) {
         return resources.loop().completable(() -> streams.truncate(cut));
     }
 
-    /** Seals a stream, so that it takes no more data. Succeeds if it is sealed already. */
+    /**
+     * Seals a stream so that it rejects further writes. Succeeds if it is already sealed. Fails with
+     * {@link NotFoundException} if the stream does not exist, or with {@link RejectedException} if it has prepared
+     * transactions.
+     */
     public Completable sealStream(StreamName stream) {
         return resources.loop().completable(() -> streams.seal(stream));
     }
 
     /**
-     * Deletes a sealed stream; false if there is none. After a lost connection that may be because this very call has deleted
-     * it. {@link ConflictException} if it is not sealed.
+     * Deletes a sealed stream. Emits false if it does not exist, which can also happen when a successful request is
+     * retried after a connection loss. Fails with {@link ConflictException} if the stream is not sealed.
      */
     public Single<Boolean> deleteStream(StreamName stream) {
         return resources.loop().single(() -> streams.delete(stream));
     }
 
-    /** The committed and aborted transactions of a stream, as far back as the server remembers. */
+    /** Emits the committed and aborted transactions whose outcome the server still retains, keyed by transaction ID. */
     public Single<SortedMap<UUID, Transaction.Status>> completedTransactions(StreamName stream) {
         return resources.loop().single(() -> new TransactionCalls(resources.controller()).completed(stream));
     }

@@ -11,7 +11,9 @@ import java.nio.ByteBuffer;
 import java.util.function.Supplier;
 
 /**
- * Reads a byte stream, which has one segment. Each subscription reads anew.
+ * Reads a byte stream. Immutable and thread-safe; each subscription reads independently. Reads fail with
+ * {@link NotFoundException} if the stream does not exist, or with {@link ConflictException} if it has more than one
+ * segment.
  *
  * <pre>{@code
  * ByteStreamReader reader = client.byteReader(StreamName.of("shop/film"));
@@ -19,7 +21,7 @@ import java.util.function.Supplier;
  * }</pre>
  */
 public final class ByteStreamReader {
-    /** Maximum size of a buffer, unless {@link #withBufferBytes} sets another. */
+    /** The default maximum buffer size, in bytes; see {@link #withBufferBytes}. */
     public static final int DEFAULT_BUFFER_BYTES = 256 << 10;
 
     private final Supplier<Resources> resources;
@@ -37,40 +39,51 @@ public final class ByteStreamReader {
     }
 
     /**
-     * A reader of the same stream with another buffer size.
+     * Returns a copy of this reader with the given buffer size.
      *
-     * @param most maximum size of a buffer in bytes, at least 1
+     * @param most the maximum size of an emitted buffer, in bytes
+     * @throws IllegalArgumentException if the size is less than 1
      */
     public ByteStreamReader withBufferBytes(int most) {
         if (most < 1) {
-            throw new IllegalArgumentException("buffers need at least 1 byte, not " + most);
+            throw new IllegalArgumentException("buffer size must be at least 1 byte, got " + most);
         }
         return new ByteStreamReader(resources, stream, most);
     }
 
     /**
-     * The bytes from an offset on, as they arrive, until the stream is sealed. Never reads more than the requested
-     * buffers can hold. Fails with {@link TruncatedException} if the bytes have been deleted.
+     * Emits the bytes starting at an offset and follows the stream until it is sealed. Never fetches more data than
+     * fits in the requested buffers. Fails with {@link TruncatedException} if the data has been truncated.
+     *
+     * @throws IllegalArgumentException if the offset is negative
      */
     public Flowable<ByteBuffer> bytes(long fromOffset) {
         return bytes(fromOffset, Long.MAX_VALUE);
     }
 
-    /** The bytes from one offset to another, exclusive, or to the end of a stream that is sealed before. */
+    /**
+     * Emits the bytes in a range. Completes early if the stream is sealed before the end of the range. Fails with
+     * {@link TruncatedException} if the data has been truncated.
+     *
+     * @param fromOffset the start offset in bytes, inclusive
+     * @param toOffset the end offset in bytes, exclusive
+     * @throws IllegalArgumentException if {@code fromOffset} is negative or greater than {@code toOffset}
+     */
     public Flowable<ByteBuffer> bytes(long fromOffset, long toOffset) {
         if (fromOffset < 0 || toOffset < fromOffset) {
-            throw new IllegalArgumentException("no part of a stream: " + fromOffset + " to " + toOffset);
+            throw new IllegalArgumentException(
+                    "byte range must satisfy 0 <= from <= to, got " + fromOffset + " to " + toOffset);
         }
         return Flowable.fromPublisher(subscriber ->
                 ByteSubscription.begin(resources.get(), stream, fromOffset, toOffset, bufferBytes, subscriber));
     }
 
-    /** Where the stream begins, in bytes: more than 0 if it was truncated. */
+    /** Emits the offset of the first retained byte, which is 0 unless the stream has been truncated. */
     public Single<Long> headOffset() {
         return info().map(StreamSegmentInfo::startOffset);
     }
 
-    /** Where the stream ends, in bytes. */
+    /** Emits the current end offset of the stream, in bytes. */
     public Single<Long> tailOffset() {
         return info().map(StreamSegmentInfo::writeOffset);
     }

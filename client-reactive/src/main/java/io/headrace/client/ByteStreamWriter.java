@@ -15,9 +15,12 @@ import java.nio.ByteBuffer;
 import org.reactivestreams.Publisher;
 
 /**
- * Writes a byte stream: a stream with one segment that holds plain bytes instead of events. Bytes are stored in the
- * order of subscription, exactly once, even across lost connections and server restarts. May be used by any thread;
- * bytes of other writers may come between two buffers.
+ * Writes to a byte stream, a single-segment stream that holds raw bytes instead of events. Bytes are stored exactly
+ * once and in subscription order, even across connection losses and server restarts. Data from other writers may be
+ * interleaved between buffers. Thread-safe.
+ *
+ * <p>Writes fail with {@link NotFoundException} if the stream does not exist, with {@link SealedException} if it is
+ * sealed, or with {@link ConflictException} if it has more than one segment.
  */
 public final class ByteStreamWriter {
     private final Resources resources;
@@ -31,54 +34,57 @@ public final class ByteStreamWriter {
     }
 
     /**
-     * Writes the remaining bytes of a buffer, whose position does not move. Completes when they are durable. Fails with
-     * {@link OverloadedException}, and writes nothing, if too many bytes are in flight. A buffer above 8 MiB is written
-     * in pieces, and other writers' bytes may come between them.
+     * Writes a buffer's remaining bytes without changing its position. Completes when the bytes are durable. Fails with
+     * {@link OverloadedException}, writing nothing, if {@link WriterOptions#maxBytesInFlight} would be exceeded. A
+     * buffer larger than 8 MiB is split into several appends, which may be interleaved with data from other writers.
      */
     public Completable write(ByteBuffer bytes) {
         return ByteWrite.of(writer, bytes);
     }
 
     /**
-     * Writes a flow of buffers, with back-pressure. Completes when all are durable. The flow must not block an event
-     * loop, see {@link EventWriter#writeAll}.
+     * Writes all buffers from a publisher, with backpressure. Completes when they are durable. The publisher must not
+     * block the event loop; see {@link EventWriter#writeAll}.
      */
     public Completable writeAll(Publisher<ByteBuffer> buffers) {
         return FlowWrite.of(
                 Flowable.fromPublisher(buffers).concatMapIterable(ByteWrite::pieces, 1), PendingEvent::piece, writer);
     }
 
-    /** Completes when all that was written before is durable. */
+    /** Completes when all previous writes are durable. */
     public Completable flush() {
         return ByteWrite.of(writer, ByteBuffer.allocate(0));
     }
 
-    /** Where the stream begins, in bytes: more than 0 if it was truncated. */
+    /** Emits the offset of the first retained byte, which is 0 unless the stream has been truncated. */
     public Single<Long> headOffset() {
         return resources.loop().single(segment::info).map(StreamSegmentInfo::startOffset);
     }
 
-    /** Where the stream ends, in bytes, including those of other writers. */
+    /** Emits the current end offset of the stream in bytes, including data from other writers. */
     public Single<Long> tailOffset() {
         return resources.loop().single(segment::info).map(StreamSegmentInfo::writeOffset);
     }
 
-    /** Deletes all bytes before an offset. Fails with {@link IllegalArgumentException} if the stream ends before it. */
+    /**
+     * Deletes all bytes before an offset. Fails with {@link IllegalArgumentException} if the offset is beyond the end
+     * of the stream.
+     */
     public Completable truncateBefore(long offset) {
         return resources.loop().completable(() -> segment.truncate(offset));
     }
 
     /**
-     * Closes this writer and seals the stream, so that nobody can write any more. Completes when all earlier bytes are
-     * durable and the stream is sealed.
+     * Closes this writer and seals the stream against further writes. Completes when all previous writes are durable
+     * and the stream is sealed.
      */
     public Completable seal() {
         return writer.close().andThen(resources.loop().completable(segment::seal));
     }
 
     /**
-     * Closes the writer, which takes no more bytes. Completes when all earlier ones are durable, and fails if some were
-     * lost.
+     * Closes the writer. Completes when all previous writes are durable, or fails if any of them was lost. Subsequent
+     * writes fail with {@link ClosedException}.
      */
     public Completable close() {
         return writer.close();

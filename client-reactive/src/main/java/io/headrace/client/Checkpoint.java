@@ -8,9 +8,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A completed checkpoint of a reader group: where all readers were when they passed it.
+ * A completed reader group checkpoint, which records the positions of all readers.
  *
- * @param cuts by {@code scope/stream}
+ * @param name the checkpoint name
+ * @param cuts the positions as stream cuts, keyed by {@code scope/stream}
  */
 public record Checkpoint(String name, SortedMap<String, StreamCut> cuts) {
 
@@ -22,15 +23,15 @@ public record Checkpoint(String name, SortedMap<String, StreamCut> cuts) {
         this(name, new TreeMap<>(cuts));
     }
 
-    /** The checkpoint in the binary format that all clients share. */
+    /** Serializes this checkpoint in the Pravega-compatible binary format. */
     public byte[] toBytes() {
         return CheckpointFormat.toBytes(this);
     }
 
     /**
-     * Parses the bytes that {@link #toBytes} returns, whichever client wrote them.
+     * Deserializes a checkpoint written by {@link #toBytes} or by the Pravega client.
      *
-     * @throws IllegalArgumentException if the bytes are not a checkpoint
+     * @throws IllegalArgumentException if the bytes are not a valid checkpoint
      */
     public static Checkpoint fromBytes(byte[] bytes) {
         return CheckpointFormat.fromBytes(bytes);

@@ -8,16 +8,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Settings of a {@link HeadraceClient}.
+ * Immutable options for a {@link HeadraceClient}.
  *
- * @param controllers {@code tcp://host:port}, or {@code tls://host:port} with encryption, of at least one controller; the others are asked when one does not answer
- * @param loops number of event loops, which are the client's only threads
- * @param deadline how long a call may take, retries included, before it fails with {@link UnavailableException}
- * @param credentials for whom it acts, if servers ask for that
- * @param trust PEM file with the certificates of authorities, or of the server itself, that are trusted with {@code tls}
- *     addresses; if there is none, those that the JVM trusts
- * @param certificate PEM file with a certificate and its private key (PKCS #8, not encrypted), by which servers know for whom it
- *     acts, in place of credentials; with {@code tls} addresses
+ * @param controllers one or more controller addresses, either all {@code tcp://host:port} or all
+ *     {@code tls://host:port}; the client fails over to the next if one does not respond
+ * @param loops the number of event loops, from 1 to 64; these are the client's only threads
+ * @param deadline the maximum duration of a call, including retries, before it fails with {@link UnavailableException};
+ *     at least 1 ms
+ * @param credentials the credentials for servers that require authentication
+ * @param trust a PEM file with the CA or server certificates to trust for TLS; if empty, the JVM's trust store is used
+ * @param certificate a PEM file with a client certificate and its unencrypted PKCS #8 private key, used to authenticate
+ *     instead of credentials; requires TLS
  */
 public record ClientOptions(
         List<URI> controllers,
@@ -30,58 +31,65 @@ public record ClientOptions(
     private static final int MAX_LOOPS = 64;
     private static final Duration DEFAULT_DEADLINE = Duration.ofSeconds(60);
 
-    /** @throws IllegalArgumentException if there is no controller, or a setting out of bounds */
+    /** @throws IllegalArgumentException if no controller is given or an option is invalid */
     public ClientOptions {
         controllers = List.copyOf(controllers);
         if (controllers.isEmpty()) {
-            throw new IllegalArgumentException("the address of a controller is needed");
+            throw new IllegalArgumentException("at least one controller address is required");
         }
         controllers.forEach(ClientOptions::check);
         if (controllers.stream().map(URI::getScheme).distinct().count() > 1) {
-            throw new IllegalArgumentException("either all controllers have tls:// addresses, or none has");
+            throw new IllegalArgumentException("controller addresses must not mix tcp:// and tls://");
         }
         if (certificate.isPresent() && !isEncrypted(controllers)) {
-            throw new IllegalArgumentException("a certificate is only shown to controllers with tls:// addresses");
+            throw new IllegalArgumentException("a client certificate requires tls:// controller addresses");
         }
         if (loops < 1 || loops > MAX_LOOPS) {
-            throw new IllegalArgumentException("the number of loops must be 1 to " + MAX_LOOPS + ", not " + loops);
+            throw new IllegalArgumentException("loops must be between 1 and " + MAX_LOOPS + ", got " + loops);
         }
         if (deadline.toMillis() < 1) {
-            throw new IllegalArgumentException("a deadline of " + deadline + " is too short");
+            throw new IllegalArgumentException("deadline must be at least 1 ms, got " + deadline);
         }
     }
 
-    /** For servers that ask for no credentials. */
+    /** Creates options for servers that do not require authentication. */
     public ClientOptions(List<URI> controllers, int loops, Duration deadline) {
         this(controllers, loops, deadline, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
-    /** Two event loops, a deadline of one minute. */
+    /** Returns the default options for the given controllers: two event loops and a one-minute deadline. */
     public static ClientOptions of(URI... controllers) {
         return new ClientOptions(List.of(controllers), 2, DEFAULT_DEADLINE);
     }
 
+    /** Returns a copy with the given number of event loops, from 1 to 64. */
     public ClientOptions withLoops(int number) {
         return new ClientOptions(controllers, number, deadline, credentials, trust, certificate);
     }
 
+    /** Returns a copy with the given call deadline, which must be at least 1 ms. */
     public ClientOptions withDeadline(Duration other) {
         return new ClientOptions(controllers, loops, other, credentials, trust, certificate);
     }
 
+    /** Returns a copy that authenticates with the given credentials. */
     public ClientOptions withCredentials(Credentials own) {
         return new ClientOptions(controllers, loops, deadline, Optional.of(own), trust, certificate);
     }
 
+    /** Returns a copy that trusts the certificates in the given PEM file. */
     public ClientOptions withTrust(Path certificates) {
         return new ClientOptions(controllers, loops, deadline, credentials, Optional.of(certificates), certificate);
     }
 
+    /**
+     * Returns a copy that authenticates with the certificate and private key in the given PEM file. Requires TLS.
+     */
     public ClientOptions withCertificate(Path own) {
         return new ClientOptions(controllers, loops, deadline, credentials, trust, Optional.of(own));
     }
 
-    /** Whether connections are encrypted. */
+    /** Returns whether connections use TLS. */
     public boolean isEncrypted() {
         return isEncrypted(controllers);
     }
@@ -94,7 +102,7 @@ public record ClientOptions(
         boolean isKnown = "tcp".equals(controller.getScheme()) || TLS.equals(controller.getScheme());
         if (!isKnown || controller.getHost() == null || controller.getPort() <= 0) {
             throw new IllegalArgumentException(
-                    controller + " is not of the form tcp://host:port, or tls://host:port with encryption");
+                    "controller address must have the form tcp://host:port or tls://host:port, got " + controller);
         }
     }
 }

@@ -3,7 +3,9 @@ package io.headrace.client;
 
 import org.jspecify.annotations.Nullable;
 
-/** The client, writer, transaction or group membership has already ended. */
+/**
+ * Indicates that the client, writer or transaction is closed, or that the reader is no longer a member of its group.
+ */
 public final class ClosedException extends HeadraceException {
     private static final long serialVersionUID = 1L;
 

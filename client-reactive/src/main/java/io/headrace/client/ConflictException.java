@@ -3,7 +3,10 @@ package io.headrace.client;
 
 import org.jspecify.annotations.Nullable;
 
-/** The call does not fit the current state, for example because a condition is not met. Nothing was changed. */
+/**
+ * Indicates that an operation conflicts with the current state, for example because a condition is not met. The
+ * operation had no effect.
+ */
 public final class ConflictException extends HeadraceException {
     private static final long serialVersionUID = 1L;
 

@@ -6,31 +6,35 @@ import java.util.Base64;
 import java.util.function.Supplier;
 
 /**
- * Says who a client acts for.
+ * Supplies the credentials that a client authenticates with.
  *
- * <p>A client asks for them with each call to a controller, on one of its event loops. So they can be renewed, and must be at
- * hand.
+ * <p>The client calls {@link #authorization} for every controller request, so credentials can be rotated. The call is
+ * made on an event loop and must not block.
  */
 @FunctionalInterface
 public interface Credentials {
-    /** The type of the credentials, a blank, and the credentials: what HTTP has in the header {@code Authorization}. */
+    /** Returns the value of the HTTP {@code Authorization} header: the scheme, a space and the credentials. */
     String authorization();
 
     /**
-     * A user of the server's account file.
+     * Returns password credentials for a user in the server's account file.
      *
-     * @param user without a colon
+     * @throws IllegalArgumentException if the username contains a colon
      */
     static Credentials password(String user, String password) {
         if (user.contains(":")) {
-            throw new IllegalArgumentException("the name of a user has no colon: " + user);
+            throw new IllegalArgumentException("username must not contain ':'");
         }
         byte[] both = (user + ":" + password).getBytes(StandardCharsets.UTF_8);
         String authorization = "Basic " + Base64.getEncoder().encodeToString(both);
         return () -> authorization;
     }
 
-    /** Access tokens of an OpenID provider, each for as long as it lasts. */
+    /**
+     * Returns credentials that use access tokens from an OpenID Connect provider.
+     *
+     * @param token supplies a currently valid token; called on an event loop and must not block
+     */
     static Credentials accessToken(Supplier<String> token) {
         return () -> "Bearer " + token.get();
     }

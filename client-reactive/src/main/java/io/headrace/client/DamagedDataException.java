@@ -2,8 +2,9 @@
 package io.headrace.client;
 
 /**
- * Stored data is corrupt or missing. A reader of events has emitted all events of the segment before the damage, and its position
- * has not moved past it. Reading succeeds again after an operator has restored the data or skipped the range.
+ * Indicates that stored data is corrupt or missing. An event reader emits all of the segment's events before the
+ * damaged range and does not advance past it. Reads succeed again once an operator has restored the data or skipped the
+ * range.
  */
 public final class DamagedDataException extends HeadraceException {
     private static final long serialVersionUID = 1L;
@@ -21,24 +22,25 @@ public final class DamagedDataException extends HeadraceException {
         this.resumeOffset = resumeOffset;
     }
 
-    /** Qualified name of the segment, which begins with {@code scope/stream}. */
+    /** Returns the qualified segment name, which starts with {@code scope/stream}. */
     public String segment() {
         return segment;
     }
 
-    /** Offset of the first damaged byte. */
+    /** Returns the start offset of the damaged range, inclusive. */
     public long fromOffset() {
         return fromOffset;
     }
 
-    /** Offset after the last damaged byte. */
+    /** Returns the end offset of the damaged range, exclusive. */
     public long toOffset() {
         return toOffset;
     }
 
     /**
-     * The offset at which to continue if an operator has skipped the range; otherwise -1. Readers of events continue there
-     * automatically. Readers of bytes and revisions fail, because a gap changes the meaning of the data after it.
+     * Returns the offset to resume from if an operator has skipped the range, or -1 otherwise. Event readers resume
+     * automatically. Byte stream and revisioned stream readers fail, because a gap changes the meaning of subsequent
+     * data.
      */
     public long resumeOffset() {
         return resumeOffset;

@@ -4,15 +4,17 @@ package io.headrace.client;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** An event that was read, with its address and the position of the reader. */
+/** An event read from a stream, with its pointer and the reader's position. */
 public final class Event<T> {
     private final @Nullable T value;
     private final EventPointer pointer;
     private final Supplier<Position> position;
 
     /**
-     * @param value null if the event comes without it
-     * @param position called anew by each call of {@link #position}
+     * Creates an event.
+     *
+     * @param value the deserialized value, or null if it was not fetched
+     * @param position invoked on every call to {@link #position}
      */
     public Event(@Nullable T value, EventPointer pointer, Supplier<Position> position) {
         this.value = value;
@@ -21,31 +23,32 @@ public final class Event<T> {
     }
 
     /**
-     * What was written.
+     * Returns the deserialized value.
      *
-     * @throws IllegalStateException if the event came without it, see {@link #hasValue}
+     * @throws IllegalStateException if the value was not fetched; see {@link #hasValue}
      */
     public T value() {
         T known = value;
         if (known == null) {
-            throw new IllegalStateException("the event at " + pointer + " came without its value");
+            throw new IllegalStateException(
+                    "value of event " + pointer + " was not fetched; use EventReader.fetch to read it");
         }
         return known;
     }
 
-    /** False if the event is larger than {@link ReaderOptions#maxValueBytes}, and was left where it is stored. */
+    /** Returns false if the value was not fetched because it exceeds {@link ReaderOptions#maxValueBytes}. */
     public boolean hasValue() {
         return value != null;
     }
 
-    /** The permanent address of the event. */
+    /** Returns the event's permanent address, for use with {@link EventReader#fetch}. */
     public EventPointer pointer() {
         return pointer;
     }
 
     /**
-     * Where to resume after this event: covers everything that the reader has emitted so far, in all segments. It is
-     * computed on each call, and costs nothing if it is not called.
+     * Returns the position from which to resume after this event. It covers all events emitted up to and including this
+     * one, across all segments. The position is computed on demand, on every call.
      */
     public Position position() {
         return position.get();

@@ -6,36 +6,36 @@ import io.headrace.client.internal.format.PointerFormat;
 /**
  * The permanent address of an event.
  *
- * @param segment full name of the segment
- * @param offset of its first byte, in bytes
- * @param length size of the event with its header of 8 bytes, in bytes
+ * @param segment the qualified segment name
+ * @param offset the byte offset of the event in the segment
+ * @param length the event size in bytes, including the 8-byte header
  */
 public record EventPointer(String segment, long offset, int length) {
 
-    /** The text format that all clients share: {@code segment:offset-length}. */
+    /** Returns the Pravega-compatible text format, {@code segment:offset-length}. */
     @Override
     public String toString() {
         return segment + ':' + offset + '-' + length;
     }
 
     /**
-     * Parses the text that {@link #toString} returns.
+     * Parses the format produced by {@link #toString}.
      *
-     * @throws IllegalArgumentException if this is not a pointer to an event
+     * @throws IllegalArgumentException if the text is not a valid event pointer
      */
     public static EventPointer parse(String text) {
         return PointerFormat.parse(text);
     }
 
-    /** The pointer in the binary format that all clients share. */
+    /** Serializes this pointer in the Pravega-compatible binary format. */
     public byte[] toBytes() {
         return PointerFormat.toBytes(this);
     }
 
     /**
-     * Parses the bytes that {@link #toBytes} returns, whichever client wrote them.
+     * Deserializes a pointer written by {@link #toBytes} or by the Pravega client.
      *
-     * @throws IllegalArgumentException if this is not a pointer to an event
+     * @throws IllegalArgumentException if the bytes are not a valid event pointer
      */
     public static EventPointer fromBytes(byte[] bytes) {
         return PointerFormat.fromBytes(bytes);

@@ -15,10 +15,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the events of a stream. This object describes what to read, and each subscription to {@link #events} reads it
- * anew. Readers are independent: each gets every event.
+ * Reads events from a stream. Each subscription to {@link #events} starts an independent read and receives every event.
+ * Use a {@link ReaderGroup} to distribute events among several readers.
  *
- * <p>Immutable: the methods that refine the description return a new reader.
+ * <p>Immutable and thread-safe: the configuration methods return a new reader. Events are emitted on an event loop,
+ * which subscribers must not block.
  *
  * <pre>{@code
  * EventReader<String> reader = client.reader(StreamName.of("shop/orders"), Serializers.utf8());
@@ -50,9 +51,9 @@ public final class EventReader<T> {
     }
 
     /**
-     * Starts at the given place instead of the oldest data.
+     * Returns a reader that starts at the given position instead of the oldest retained data.
      *
-     * @throws IllegalArgumentException if it is a cut of another stream
+     * @throws IllegalArgumentException if {@code start} is a cut of a different stream
      */
     public EventReader<T> from(ReadFrom start) {
         if (start instanceof ReadFrom.Cut place) {
@@ -62,37 +63,45 @@ public final class EventReader<T> {
     }
 
     /**
-     * Ends at a cut instead of at the end of a sealed stream. The cut must not lie before the start.
+     * Returns a reader that stops at the given cut instead of reading until the stream is sealed. The cut must not
+     * precede the start position.
      *
-     * @throws IllegalArgumentException if it is a cut of another stream
+     * @throws IllegalArgumentException if the cut belongs to a different stream
      */
     public EventReader<T> until(StreamCut cut) {
         check(cut);
         return new EventReader<>(resources, stream, serializer, options, from, cut);
     }
 
-    /** Segments of all streams have the same numbers, so nothing else would tell that the cut is of another one. */
+    /**
+     * Rejects a cut of a different stream. Segment IDs are not unique across streams, so the mistake would otherwise go
+     * undetected.
+     */
     private void check(StreamCut cut) {
         if (!cut.stream().equals(stream)) {
-            throw new IllegalArgumentException("the cut belongs to the stream " + cut.stream() + ", not to " + stream);
+            throw new IllegalArgumentException(
+                    "stream cut must belong to " + stream + ", but belongs to " + cut.stream());
         }
     }
 
+    /** Returns a copy of this reader with the given options. */
     public EventReader<T> with(ReaderOptions others) {
         return new EventReader<>(resources, stream, serializer, others, from, end);
     }
 
     /**
-     * The events; those with the same routing key come in the order in which they were written. Without demand nothing
-     * is read from the segments, and read-ahead stays within the bound in the options. Completes at the end cut, or at
-     * the end of a sealed stream.
+     * Emits the events, in write order for each routing key. Data is fetched only on demand, and read-ahead is limited
+     * by {@link ReaderOptions#maxBytesAhead}. Completes at the end cut or at the end of a sealed stream.
+     *
+     * <p>Fails with {@link NotFoundException} if the stream does not exist. Fails with {@link TruncatedException} if
+     * unread data has been truncated, unless {@link ReaderOptions#skipTruncated} is set.
      */
     public Flowable<Event<T>> events() {
         return Flowable.fromPublisher(subscriber ->
                 StreamSubscription.begin(resources.get(), stream, serializer, options, from, end, subscriber));
     }
 
-    /** Where this reader would begin now, as a cut. */
+    /** Resolves this reader's start position to a stream cut, as of the time of subscription. */
     public Single<StreamCut> start() {
         Resources here = resources.get();
         return here.loop()
@@ -101,9 +110,9 @@ public final class EventReader<T> {
     }
 
     /**
-     * Divides what this reader would read into ranges, each within one segment, for the workers of a batch job. Without
-     * an end cut the ranges end where the stream ends now. {@link #events(SegmentRange)} reads one of them, in any
-     * order. Data that was deleted before this call is left out.
+     * Splits this reader's input into single-segment ranges for the workers of a batch job. Without an end cut, the
+     * ranges extend to the current tail. Data that is already truncated is excluded. The ranges can be read in any
+     * order with {@link #events(SegmentRange)}.
      */
     public Flowable<SegmentRange> ranges() {
         Resources here = resources.get();
@@ -113,8 +122,9 @@ public final class EventReader<T> {
     }
 
     /**
-     * When the server got the oldest event that this reader would read, in whole seconds; empty if there is none. Of old events
-     * it is the earliest time that is possible, see {@link ReadFrom#time}.
+     * Emits the time at which the server received the oldest event within this reader's bounds, with a precision of one
+     * second. Completes empty if there are no such events. For older events the time is a lower bound; see
+     * {@link ReadFrom#time}.
      */
     public Maybe<Instant> oldest() {
         Resources here = resources.get();
@@ -124,9 +134,9 @@ public final class EventReader<T> {
     }
 
     /**
-     * The events of one range, in their order. The range may be of any stream.
+     * Emits the events in a segment range, in order.
      *
-     * @param range must begin and end at event boundaries
+     * @param range a range in any stream; must start and end at event boundaries
      */
     public Flowable<Event<T>> events(SegmentRange range) {
         StreamName of = range.stream();
@@ -136,10 +146,10 @@ public final class EventReader<T> {
     }
 
     /**
-     * The period of time in which a position lies, according to the current watermarks. Reads all of them, so it is
-     * meant for occasional use, not for each event.
+     * Emits the time window that contains a position, based on the current watermarks. This reads all watermarks, so
+     * avoid calling it for every event.
      *
-     * @param position of an event of this stream
+     * @param position the position of an event in this stream
      */
     public Single<TimeWindow> timeWindow(Position position) {
         Resources here = resources.get();
@@ -147,8 +157,8 @@ public final class EventReader<T> {
     }
 
     /**
-     * The watermarks of the stream, from the oldest that is left on, in their order; those to come, too. There is one every few
-     * seconds while writers note time.
+     * Emits the stream's watermarks in order, starting with the oldest retained one and continuing as new ones are
+     * published. A watermark is published every few seconds while writers call {@link EventWriter#noteTime}.
      */
     public Flowable<StreamWatermark> watermarks() {
         return new EventReader<>(

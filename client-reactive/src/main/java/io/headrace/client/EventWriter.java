@@ -16,15 +16,16 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 
 /**
- * Writes events to a stream. Events with the same routing key are stored in the order in which they were written, each
- * exactly once, even across lost connections, server restarts and scaling. May be used by any thread; the order of
- * writing is the order of subscription.
+ * Writes events to a stream. Each event is stored exactly once, and events with the same routing key are stored in
+ * write order, even across connection losses, server restarts and scaling. Thread-safe; the write order is the
+ * subscription order.
  *
- * <p>Events are sent at once, without a batching delay. Those that are written while others are in flight travel
- * together. An event above 8 MiB travels alone, and later events for the same segment wait for it.
+ * <p>Events are sent immediately, with no linger time. Events written while others are in flight are batched. An event
+ * larger than 8 MiB is sent separately and delays subsequent events for the same segment.
  *
- * <p>After losing an event a writer takes no more, since later events would overtake the lost one. Further writes fail
- * with {@link ClosedException}, or with the original error if a new writer would not help.
+ * <p>Writes fail with {@link NotFoundException} if the stream does not exist, or with {@link SealedException} if it is
+ * sealed. Once an event is lost, the writer rejects further events to preserve ordering. They fail with
+ * {@link ClosedException}, or with the original error if a new writer would fail in the same way.
  */
 public final class EventWriter<T> {
     private final Resources resources;
@@ -41,42 +42,50 @@ public final class EventWriter<T> {
         this.serializer = serializer;
     }
 
-    /** Writes an event to any segment. Emits it when it is durable. */
+    /**
+     * Writes an event to an arbitrary segment and emits it once it is durable. Otherwise behaves like
+     * {@link #write(String, Object)}.
+     */
     public Single<T> write(T event) {
         return SingleWrite.of(writer, null, event, serializer);
     }
 
-    /** Writes an event after all earlier ones with the same routing key. Emits it when it is durable. */
+    /**
+     * Writes an event after all previous events with the same routing key, and emits it once it is durable. Every
+     * subscription writes the event again, serializing it on the subscribing thread. Fails with
+     * {@link OverloadedException} if {@link WriterOptions#maxBytesInFlight} would be exceeded.
+     */
     public Single<T> write(String routingKey, T event) {
         return SingleWrite.of(writer, routingKey, event, serializer);
     }
 
     /**
-     * Writes a flow of events, with back-pressure. Completes when all are durable. If the flow fails, this fails with
-     * the same error, once all earlier events are durable.
+     * Writes all events from a publisher, with backpressure. Completes when they are durable. An error from the
+     * publisher is propagated once all preceding events are durable.
      *
-     * <p>The flow is asked for more events on the thread that subscribes, on its own threads and on an event loop, which it
-     * must not block. A flow that reads a file or a queue needs {@code subscribeOn} with a scheduler for blocking work.
+     * <p>Demand may be signalled on the subscribing thread, on the publisher's threads or on an event loop, so the
+     * publisher must not block. If it reads from a file or a blocking queue, use {@code subscribeOn} with an I/O
+     * scheduler.
      *
-     * @param routingKey gives each event's routing key
+     * @param routingKey extracts the routing key from an event
      */
     public Completable writeAll(Publisher<? extends T> events, Function<? super T, String> routingKey) {
         return writeAll(events, routingKey, new AtomicLong());
     }
 
     /**
-     * Writes a flow of events, and counts those that are durable. So a program knows how many are if this fails: at least
-     * that many, which need not be the first ones.
+     * Writes all events from a publisher and counts the durable ones. After a failure the count is a lower bound, and
+     * the durable events are not necessarily a prefix of the input.
      *
-     * @param routingKey gives each event's routing key; null for one that may go to any segment
-     * @param durable is incremented for each event
+     * @param routingKey extracts the routing key from an event; may return null to use an arbitrary segment
+     * @param durable incremented each time an event becomes durable
      */
     public Completable writeAll(
             Publisher<? extends T> events, Function<? super T, @Nullable String> routingKey, AtomicLong durable) {
         return FlowWrite.of(events, routingKey, serializer, writer, durable);
     }
 
-    /** Writes a flow of events without routing keys, which may go to any segment. */
+    /** Writes all events from a publisher to arbitrary segments; see {@link #writeAll(Publisher, Function)}. */
     public Completable writeAll(Publisher<? extends T> events) {
         return writeAll(events, event -> null, new AtomicLong());
     }
@@ -87,18 +96,21 @@ public final class EventWriter<T> {
                 .map(transaction -> new Transaction<>(transaction, serializer));
     }
 
-    /** Resumes a transaction of this stream that was begun elsewhere. From now on this client renews its lease, too. */
+    /**
+     * Resumes a transaction that was started elsewhere on this stream, and starts renewing its lease. Fails with
+     * {@link NotFoundException} if the transaction is unknown.
+     */
     public Single<Transaction<T>> resume(UUID transaction) {
         return TransactionWriter.resume(resources, stream, transaction, options)
                 .map(resumed -> new Transaction<>(resumed, serializer));
     }
 
     /**
-     * Writes a finite flow atomically: readers see all of its events, or none if the flow or a write fails, or if this
-     * is disposed while it writes. Completes when it is certain that the events will be seen.
+     * Writes all events from a finite publisher atomically. No events become visible if the publisher or a write fails,
+     * or if the subscription is disposed while writing. Completes once the events are guaranteed to become visible.
      *
-     * <p>The outcome is unknown in one case: if the controller stays unreachable both for the commit and for the abort,
-     * this fails with {@link UnavailableException}, though the events may have been committed.
+     * <p>If the controller is unreachable for both the commit and the subsequent abort, the outcome is unknown: the
+     * operation fails with {@link UnavailableException}, but the events may have been committed.
      */
     public Completable writeExactlyOnce(Publisher<? extends T> events, Function<? super T, String> routingKey) {
         return begin().flatMapCompletable(transaction -> transaction
@@ -107,13 +119,12 @@ public final class EventWriter<T> {
                 .onErrorResumeNext(cause -> abortUnlessCommitted(transaction)
                         .flatMapCompletable(
                                 isCommitted -> isCommitted ? Completable.complete() : Completable.error(cause)))
-                // Also on disposal: nobody else could end the transaction, and its lease would be renewed for ever.
+                // Also runs on disposal: the caller has no handle to the transaction, so its lease would be renewed
+                // indefinitely.
                 .doFinally(transaction::abandon));
     }
 
-    /**
-     * Aborts a failed transaction. True if it turns out to be committed: then only the answer to the commit was lost.
-     */
+    /** Aborts a failed transaction. Emits true if it was in fact committed and only the commit response was lost. */
     private static Single<Boolean> abortUnlessCommitted(Transaction<?> failed) {
         return failed.abort()
                 .toSingleDefault(Transaction.Status.ABORTING)
@@ -124,19 +135,20 @@ public final class EventWriter<T> {
     }
 
     /**
-     * Promises that events written from now on are not older than {@code time}. The server derives watermarks from
-     * this. The times of a writer must not go backwards, and all its earlier events should be durable.
+     * Declares that subsequent events will not be older than {@code time}. The server derives watermarks from these
+     * timestamps, with millisecond precision. A writer's timestamps must not decrease, and its previous events should
+     * already be durable.
      *
-     * <p>After a restart with the same {@link WriterOptions#name} this fails with {@link ConflictException} until the
-     * new writer has written to each segment that the former one had written to.
+     * <p>After a restart with the same {@link WriterOptions#name}, this fails with {@link ConflictException} until the
+     * new writer has written to every segment that the previous writer used.
      */
     public Completable noteTime(Instant time) {
         return writer.noteTime(time.toEpochMilli());
     }
 
     /**
-     * Closes the writer, which takes no more events. Completes when all earlier ones are durable, and fails if one was
-     * lost.
+     * Closes the writer. Completes when all previous events are durable, or fails if any of them was lost. Subsequent
+     * writes fail with {@link ClosedException}.
      */
     public Completable close() {
         return writer.close();

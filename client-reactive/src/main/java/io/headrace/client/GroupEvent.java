@@ -1,35 +1,39 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-/** An event or a checkpoint, for subscribers that pass checkpoints themselves. */
+/** An event or a checkpoint, as emitted by {@link GroupReader#eventsAndCheckpoints}. */
 public sealed interface GroupEvent<T> {
 
-    /** An event. */
+    /** An event read from one of the group's streams. */
     record Read<T>(Event<T> event) implements GroupEvent<T> {}
 
     /**
-     * A checkpoint that all members are asked to pass. Nothing more is emitted until {@link #pass} is called. That call
-     * confirms that all earlier events have been dealt with: a member that takes over from this reader begins there.
+     * A checkpoint that every group member must pass. Emission is suspended until {@link #pass} is called. The call
+     * confirms that all preceding events have been processed, so a member that takes over this reader's segments
+     * resumes from the checkpoint.
      */
     final class AtCheckpoint<T> implements GroupEvent<T> {
         private final String name;
         private final Runnable passing;
 
-        /** @param passing called by each call of {@link #pass} */
+        /**
+         * Creates a checkpoint notification.
+         *
+         * @param passing invoked on every call to {@link #pass}
+         */
         public AtCheckpoint(String name, Runnable passing) {
             this.name = name;
             this.passing = passing;
         }
 
-        /**
-         * The name given to {@link ReaderGroup#checkpoint}, or a random one if the group takes the checkpoint by
-         * itself.
-         */
+        /** Returns the name given to {@link ReaderGroup#checkpoint}, or a random name for an automatic checkpoint. */
         public String name() {
             return name;
         }
 
-        /** Passes the checkpoint, so that more events can come. May be called by any thread; once is enough. */
+        /**
+         * Passes the checkpoint and resumes emission. May be called from any thread and needs to be called only once.
+         */
         public void pass() {
             passing.run();
         }

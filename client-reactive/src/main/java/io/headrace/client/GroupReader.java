@@ -10,23 +10,25 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 
 /**
- * Reads events as a member of a reader group. Members share the segments of the group's streams, so that each event is
- * read by one of them. A subscription is a member of the group for as long as it lasts. There may be one at a time:
- * after a cancellation the next subscription waits until the former one has left the group.
+ * Reads events as a member of a reader group. The group's segments are distributed among its members, so each event is
+ * read by one member. The reader is a member for the duration of a subscription. Only one subscription may be active at
+ * a time; after a cancellation, the next subscription waits until the previous one has left the group. Thread-safe.
+ * Events are emitted on an event loop, which subscribers must not block.
  *
- * <p>A subscription fails with {@link ConflictException} if the group has a reader of that name already, and with
- * {@link ClosedException} if the reader is declared offline or the group is reset. However it ends, the reader leaves
- * the group, and others continue where it was. If the program or its connection is lost, others continue at the last
- * checkpoint, but only after a call of {@link ReaderGroup#readerOffline}.
+ * <p>A subscription fails with {@link ConflictException} if the reader name is already in use, or with
+ * {@link ClosedException} if the reader is declared offline or the group is reset. When a subscription terminates for
+ * any reason, the reader leaves the group and other members resume from its position. If the process crashes or loses
+ * connectivity, other members resume from the last checkpoint, but only after {@link ReaderGroup#readerOffline} is
+ * called.
  *
- * <p>If data is deleted before the group has read it, a reader fails once with {@link TruncatedException}, however much is
- * missing. The next one continues at the oldest events that are left, also if the stream was deleted and created again.
- * {@link ReaderOptions#skipTruncated} avoids the error for events that were deleted, but not for streams. Without any stream left, readers fail
- * with {@link NotFoundException}.
+ * <p>If unread data is deleted, a reader fails once with {@link TruncatedException}, regardless of the amount. The next
+ * reader resumes from the oldest retained events, even if the stream was deleted and recreated.
+ * {@link ReaderOptions#skipTruncated} suppresses the error for truncated events, but not for deleted streams. If all
+ * streams have been deleted, readers fail with {@link NotFoundException}.
  *
- * <p>A stream that is created again after the group has read it to its end is found by the next reader that joins. If it is
- * sealed by then, it is found only while the group's last checkpoint has the former stream, which it has not once the group
- * has gone on with other streams. Then reset the group, or give such a stream a group of its own.
+ * <p>If a fully read stream is recreated, the next reader to join detects it. If the new stream is already sealed, it
+ * is detected only while the last checkpoint still includes the previous stream, that is, until the group makes
+ * progress on other streams. In that case, reset the group or use a dedicated group for the stream.
  */
 public final class GroupReader<T> {
     private final Supplier<Resources> resources;
@@ -36,7 +38,7 @@ public final class GroupReader<T> {
     private final Serializer<T> serializer;
     private final ReaderOptions options;
 
-    /** The last subscription that is not known to have left. */
+    /** The most recent subscription that may still be a group member. */
     private final AtomicReference<@Nullable GroupSubscription<?>> latest;
 
     GroupReader(
@@ -66,42 +68,41 @@ public final class GroupReader<T> {
         this.latest = latest;
     }
 
+    /** Returns a copy of this reader with the same name and the given options. */
     public GroupReader<T> with(ReaderOptions others) {
         return new GroupReader<>(resources, scope, group, id, serializer, others, latest);
     }
 
     /**
-     * The events of this reader's segments; those with the same routing key come in the order in which they were
-     * written. Without demand nothing is read from a segment. Completes when the group has read everything up to its
-     * end cuts, or to the end of sealed streams.
+     * Emits the events from this reader's segments, in write order for each routing key. Data is fetched only on
+     * demand. Completes when the group has reached its end cuts or the end of its sealed streams.
      *
-     * <p>An event counts as read when it has been emitted: events that are still in a subscriber's queue when it
-     * cancels are lost to the group. A program that hands events to other threads should use {@link
-     * #eventsAndCheckpoints}.
+     * <p>An event is considered consumed once it is emitted, so events still queued downstream at cancellation are not
+     * redelivered. Applications that hand events to other threads should use {@link #eventsAndCheckpoints}.
      *
-     * <p>A subscriber that cancels while it receives an event, as {@code take} does, has read that event. If another
-     * thread cancels while events are being emitted, the last ones may not reach the subscriber. So up to a thousand of
-     * them do not count as read, and others may get them again. This is a heuristic; a program that needs certainty
-     * acknowledges events, see {@link #events(Publisher)}.
+     * <p>If the subscriber cancels from within {@code onNext}, as {@code take} does, the current event is considered
+     * consumed. If another thread cancels during emission, the last events may not reach the subscriber, so up to 1,000
+     * events are treated as unconsumed and may be redelivered. This is a heuristic; for a guarantee, acknowledge events
+     * with {@link #events(Publisher)}.
      */
     public Flowable<Event<T>> events() {
         return reading(false, null).map(read -> ((GroupEvent.Read<T>) read).event());
     }
 
     /**
-     * The same events, but with acknowledgements: an event counts as read when {@code acknowledged} has emitted its
-     * {@link Event#position} or a later one. When this reader leaves, others continue at the last acknowledged position
-     * and get later events again. During a checkpoint nothing is emitted until all earlier events have been
-     * acknowledged.
+     * Emits events like {@link #events()}, with explicit acknowledgements. An event is considered consumed once
+     * {@code acknowledged} emits its {@link Event#position} or a later one. When this reader leaves, unacknowledged
+     * events are redelivered to other members. During a checkpoint, emission is suspended until all preceding events
+     * are acknowledged.
      */
     public Flowable<Event<T>> events(Publisher<Position> acknowledged) {
         return reading(false, acknowledged).map(read -> ((GroupEvent.Read<T>) read).event());
     }
 
     /**
-     * The same events with checkpoints between them. An event counts as read when the subscriber has passed a later
-     * checkpoint. When this reader leaves, others continue at the last checkpoint that it passed and get later events
-     * again. Nothing is emitted between a checkpoint and the call that passes it.
+     * Emits events like {@link #events()}, interleaved with checkpoints. An event is considered consumed once the
+     * subscriber passes a later checkpoint. When this reader leaves, events after its last passed checkpoint are
+     * redelivered to other members. Emission is suspended at each checkpoint until the subscriber passes it.
      */
     public Flowable<GroupEvent<T>> eventsAndCheckpoints() {
         return reading(true, null);

@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Connects to a cluster, and makes writers, readers and all other objects that use it. Owns all threads and
- * connections, so a program needs only one. May be used by any thread.
+ * The entry point of the client API. Connects to a server or cluster and creates writers, readers and other API
+ * objects. The client owns all threads and connections, so an application needs only one instance. Thread-safe.
  */
 public final class HeadraceClient implements AutoCloseable {
     private static final long CLOSE_SECONDS = 10;
@@ -28,113 +28,124 @@ public final class HeadraceClient implements AutoCloseable {
     }
 
     /**
-     * Makes a client. Connections are opened on demand, so this neither waits nor fails if no server is running.
+     * Creates a client with default options. Connections are opened on demand, so this method neither blocks nor fails
+     * if the server is unavailable.
      *
-     * @param controller {@code tcp://host:port}
+     * @param controller the controller address, {@code tcp://host:port} or {@code tls://host:port}
+     * @throws IllegalArgumentException if the address is malformed
      */
     public static HeadraceClient connect(URI controller) {
         return connect(ClientOptions.of(controller));
     }
 
-    /** Makes a client with the given settings. */
+    /** Creates a client with the given options. Connections are opened on demand. */
     public static HeadraceClient connect(ClientOptions options) {
         return new HeadraceClient(options);
     }
 
-    /** Administration of scopes and streams. */
+    /** Returns the API for managing scopes, streams and key-value tables. */
     public Administration administration() {
         return new Administration(nextResources());
     }
 
-    /** A writer of a stream. It opens no connection before the first write. */
+    /** Creates an event writer with default options. The writer connects on the first write. */
     public <T> EventWriter<T> writer(StreamName stream, Serializer<T> serializer) {
         return writer(stream, serializer, WriterOptions.defaults());
     }
 
-    /** A writer with the given settings. */
+    /** Creates an event writer with the given options. */
     public <T> EventWriter<T> writer(StreamName stream, Serializer<T> serializer, WriterOptions options) {
         return new EventWriter<>(nextResources(), stream, serializer, options);
     }
 
-    /** The transactions of a stream, whoever has begun them. */
+    /** Returns the API for managing a stream's transactions, including those started by other clients. */
     public StreamTransactions transactions(StreamName stream) {
         return new StreamTransactions(nextResources(), stream);
     }
 
     /**
-     * An idempotent writer: the program numbers its events, and the stream stores each number once, even if the program
-     * is restarted and writes an event again.
+     * Creates an idempotent writer. The application assigns sequence numbers, and each number is stored only once, even
+     * if the event is resent after an application restart.
      *
-     * @param producer permanent name of the producer in this stream: letters, digits, dots and hyphens
-     * @throws IllegalArgumentException if the name of the producer is invalid
+     * @param producer the stable producer name within the stream; may contain letters, digits, dots and hyphens
+     * @throws IllegalArgumentException if the producer name is invalid
      */
     public <T> NumberedWriter<T> numberedWriter(
             StreamName stream, String producer, Serializer<T> serializer, WriterOptions options) {
         return new NumberedWriter<>(nextResources(), stream, producer, serializer, options);
     }
 
-    /** A reader of a whole stream, from its oldest data on. Its methods narrow down what it reads. */
+    /**
+     * Creates a reader for an entire stream, starting at the oldest retained data. Use {@link EventReader#from} and
+     * {@link EventReader#until} to restrict the range.
+     */
     public <T> EventReader<T> reader(StreamName stream, Serializer<T> serializer) {
         return new EventReader<>(
                 this::nextResources, stream, serializer, ReaderOptions.defaults(), ReadFrom.earliest(), null);
     }
 
-    /** A reader of segments that the program chooses, of any streams. */
+    /** Creates a reader for manually assigned segments, which may belong to different streams. */
     public <T> SegmentReader<T> segmentReader(Serializer<T> serializer, ReaderOptions options) {
         return new SegmentReader<>(nextResources(), serializer, options);
     }
 
-    /** A writer of a byte stream, which must have exactly one segment. */
+    /** Creates a byte stream writer with default options. The stream must have exactly one segment. */
     public ByteStreamWriter byteWriter(StreamName stream) {
         return byteWriter(stream, WriterOptions.defaults());
     }
 
-    /** A writer of a byte stream with the given settings. */
+    /** Creates a byte stream writer with the given options. The stream must have exactly one segment. */
     public ByteStreamWriter byteWriter(StreamName stream, WriterOptions options) {
         return new ByteStreamWriter(nextResources(), stream, options);
     }
 
-    /** A reader of a byte stream, which must have exactly one segment. */
+    /** Creates a byte stream reader. The stream must have exactly one segment. */
     public ByteStreamReader byteReader(StreamName stream) {
         return new ByteStreamReader(this::nextResources, stream);
     }
 
-    /** A key-value table, which must exist when it is used. */
+    /**
+     * Returns a handle to a key-value table. Its operations fail with {@link NotFoundException} if the table does not
+     * exist.
+     */
     public <K, V> KeyValueTable<K, V> table(TableName table, TableKeySerializer<K> keys, Serializer<V> values) {
         return new KeyValueTable<>(nextResources(), table, keys, values);
     }
 
-    /** A stream of one segment with conditional writes. */
+    /** Returns a handle for conditional writes to a single-segment stream. */
     public <T> RevisionedStream<T> revisionedStream(StreamName stream, Serializer<T> serializer) {
         return new RevisionedStream<>(nextResources(), stream, serializer);
     }
 
-    /** A state that several programs share through a stream of one segment. Nothing else may write to that stream. */
+    /**
+     * Creates a synchronizer that shares state between processes through a single-segment stream. The stream must not
+     * be written to in any other way.
+     */
     public <S, U> StateSynchronizer<S, U> synchronizer(StreamName stream, StateModel<S, U> model) {
         return new StateSynchronizer<>(nextResources(), stream, model);
     }
 
-    /** The reader groups of a scope. */
+    /** Returns the API for managing the reader groups in a scope. */
     public ReaderGroups readerGroups(String scope) {
         return new ReaderGroups(this::nextResources, scope);
     }
 
-    /** Assigns new objects to the event loops in turn. */
+    /** Selects the event loop for a new object, round-robin. */
     private Resources nextResources() {
         return resources.get(Math.floorMod(next.getAndIncrement(), resources.size()));
     }
 
     /**
-     * Closes everything that was made from this client. Calls under way fail, but may have taken effect. Members of
-     * reader groups leave their groups first, which may take up to three seconds.
+     * Closes this client and all objects created from it. In-flight operations fail but may still have taken effect.
+     * Group readers leave their groups first, which can take up to three seconds.
      */
     public Completable shutdown() {
         return Completable.create(done -> loops.end().onComplete(ended -> done.onComplete(), done::tryOnError));
     }
 
     /**
-     * Does the same as {@link #shutdown} and waits until it is done, for ten seconds at most. On an event loop it does
-     * not wait.
+     * Performs a {@link #shutdown} and blocks for up to ten seconds until it completes. Does not block when called on
+     * one of this client's event loops.
      */
     @Override
     public void close() {

@@ -4,8 +4,8 @@ package io.headrace.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An error of an operation of a {@link HeadraceClient}. No other subclasses will be added. Invalid arguments that are
- * detected without asking a server are plain {@link IllegalArgumentException}s instead.
+ * The base class for failures of {@link HeadraceClient} operations. The set of subclasses is fixed. Invalid arguments
+ * detected on the client side are reported as {@link IllegalArgumentException} instead.
  */
 public abstract sealed class HeadraceException extends RuntimeException
         permits UnavailableException,
@@ -22,10 +22,10 @@ public abstract sealed class HeadraceException extends RuntimeException
     private static final long serialVersionUID = 1L;
 
     HeadraceException(String message, @Nullable Throwable cause) {
-        // Without a stack trace: it would show an event loop and nothing of the caller.
+        // Omit the stack trace, which would show only event loop frames and not the caller.
         super(message, cause, false, false);
     }
 
-    /** Whether the same call can succeed later without any other change. */
+    /** Returns whether the failure is transient, so that retrying the same operation may succeed. */
     public abstract boolean isRetryable();
 }

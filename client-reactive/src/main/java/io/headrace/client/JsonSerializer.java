@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Serializes events as JSON in UTF-8, with Jackson, which must be on the program's class path. If an event cannot be
- * converted, writing it fails with {@link IllegalArgumentException}, and reading ends with it.
+ * Serializes events as UTF-8 JSON. Requires Jackson on the application's class path. If an event cannot be converted,
+ * the write or read fails with {@link IllegalArgumentException}. Thread-safe.
  */
 public final class JsonSerializer<T> implements Serializer<T> {
     private final ObjectWriter writer;
@@ -21,12 +21,12 @@ public final class JsonSerializer<T> implements Serializer<T> {
         this.reader = reader;
     }
 
-    /** Serializes events of one type with Jackson's default settings. */
+    /** Creates a serializer for the given type, using Jackson's default configuration. */
     public static <T> JsonSerializer<T> of(Class<T> type) {
         return of(type, new ObjectMapper());
     }
 
-    /** Serializes events of one type with the settings of {@code mapper}. */
+    /** Creates a serializer for the given type, using {@code mapper}. */
     public static <T> JsonSerializer<T> of(Class<T> type, ObjectMapper mapper) {
         return new JsonSerializer<>(mapper.writerFor(type), mapper.readerFor(type));
     }
@@ -36,7 +36,7 @@ public final class JsonSerializer<T> implements Serializer<T> {
         try {
             return writer.writeValueAsBytes(event);
         } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("not to be written as JSON: " + e.getMessage(), e);
+            throw new IllegalArgumentException("cannot serialize event to JSON: " + e.getMessage(), e);
         }
     }
 
@@ -47,7 +47,7 @@ public final class JsonSerializer<T> implements Serializer<T> {
         try {
             return reader.readValue(copy);
         } catch (IOException e) {
-            throw new IllegalArgumentException("not to be read as JSON: " + e.getMessage(), e);
+            throw new IllegalArgumentException("cannot deserialize event from JSON: " + e.getMessage(), e);
         }
     }
 }

@@ -2,17 +2,18 @@
 package io.headrace.client;
 
 /**
- * A part of the key space [0, 1), to which routing keys are hashed.
+ * A range within the key space [0, 1), to which routing keys are hashed.
  *
- * @param low where it begins, 0 or more
- * @param high where it ends, at most 1
+ * @param low the lower bound, at least 0
+ * @param high the upper bound, greater than {@code low} and at most 1
  */
 public record KeyRange(double low, double high) {
 
-    /** @throws IllegalArgumentException if it is empty or reaches beyond the key space */
+    /** @throws IllegalArgumentException if the range is empty or extends beyond the key space */
     public KeyRange {
         if (!(low >= 0 && low < high && high <= 1)) {
-            throw new IllegalArgumentException("no part of the key space: " + low + " to " + high);
+            throw new IllegalArgumentException(
+                    "key range must satisfy 0 <= low < high <= 1, got " + low + " to " + high);
         }
     }
 }

@@ -12,12 +12,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A key-value table. Reads return the latest value, whichever client wrote it. May be used by any thread; concurrent
- * changes take effect in any order.
+ * A key-value table. Reads return the latest value written by any client. Thread-safe; the order of concurrent updates
+ * is unspecified.
  *
- * <p>After a lost connection a change is sent again, so an unconditional change may take effect twice. A conditional
- * change that may have succeeded at the first attempt fails with {@link UnavailableException}. So a {@link
- * ConflictException} always means that nothing was changed.
+ * <p>Updates are retried after a connection loss, so an unconditional update may be applied twice. A conditional update
+ * whose first attempt may have succeeded fails with {@link UnavailableException}. A {@link ConflictException} therefore
+ * always means that the table was not modified.
+ *
+ * <p>Operations fail with {@link NotFoundException} if the table does not exist, or with
+ * {@link IllegalArgumentException} if a key does not have the configured length or a serialized value exceeds 1,016
+ * KiB. Updates fail with {@link OverloadedException} if this instance would have more than 32 MiB in flight.
  *
  * <pre>{@code
  * KeyValueTable<String, String> table =
@@ -37,37 +41,37 @@ public final class KeyValueTable<K, V> {
         this.access = new TableAccess<>(resources, table, keys, values);
     }
 
-    /** The entry of a key; empty if there is none. */
+    /** Emits the entry for a key, or completes empty if the key is absent. */
     public Maybe<TableEntry<K, V>> get(K key) {
         return getAll(List.of(key)).flatMapMaybe(found -> Maybe.fromOptional(found.get(0)));
     }
 
     /**
-     * The entries of several keys, in the order of the keys, empty for those without an entry. Not a consistent
-     * snapshot.
+     * Emits the entries for the given keys in the same order, with an empty element for each absent key. The result is
+     * not a consistent snapshot.
      */
     public Single<List<Optional<TableEntry<K, V>>>> getAll(List<K> keys) {
         return access.getAll(keys);
     }
 
-    /** Whether a key has an entry. */
+    /** Emits true if the table contains the key. */
     public Single<Boolean> exists(K key) {
         return resources.loop().single(() -> access.exists(key));
     }
 
-    /** Sets the value of a key unconditionally. */
+    /** Sets a key's value unconditionally and emits the new version. */
     public Single<TableVersion> put(K key, V value) {
         return put(new TablePut<>(key, value));
     }
 
-    /** Sets the value of a key that has no entry yet; fails with {@link ConflictException} if it has one. */
+    /** Inserts an entry and emits its version. Fails with {@link ConflictException} if the key already exists. */
     public Single<TableVersion> putIfAbsent(K key, V value) {
         return put(new TablePut<>(key, value, TableCondition.absent()));
     }
 
     /**
-     * Sets the value of a key that still has this version. Fails with {@link ConflictException} if it has another
-     * version or no entry.
+     * Sets a key's value if its version matches, and emits the new version. Fails with {@link ConflictException} if the
+     * version differs or the key is absent.
      */
     public Single<TableVersion> putIfVersion(K key, V value, TableVersion version) {
         return put(new TablePut<>(key, value, TableCondition.version(version)));
@@ -78,43 +82,48 @@ public final class KeyValueTable<K, V> {
     }
 
     /**
-     * Sets the values of keys with the same primary part, atomically: if one of the conditions is not met, nothing
-     * changes. At most {@value TableAccess#MAX_KEYS} keys; emits a version for each.
+     * Atomically sets several values and emits the new version of each. Fails with {@link ConflictException}, changing
+     * nothing, if any condition is not met.
+     *
+     * @param puts at most {@value TableAccess#MAX_KEYS} updates with the same primary key; their total size is limited
+     *     to slightly less than 16 MiB
      */
     public Single<List<TableVersion>> putAll(List<TablePut<K, V>> puts) {
         return resources.loop().single(() -> access.put(puts));
     }
 
-    /** Removes a key, if it has an entry. */
+    /** Removes a key if it is present. */
     public Completable remove(K key) {
         return removeAll(List.of(new TableRemoval<>(key)));
     }
 
     /**
-     * Removes a key that still has this version. Fails with {@link ConflictException} if it has another version or no
-     * entry.
+     * Removes a key if its version matches. Fails with {@link ConflictException} if the version differs or the key is
+     * absent.
      */
     public Completable removeIfVersion(K key, TableVersion version) {
         return removeAll(List.of(new TableRemoval<>(key, TableCondition.version(version))));
     }
 
     /**
-     * Removes keys with the same primary part, atomically: if one of the conditions is not met, nothing changes. At
-     * most {@value TableAccess#MAX_KEYS} keys.
+     * Atomically removes several keys. Fails with {@link ConflictException}, changing nothing, if any condition is not
+     * met.
+     *
+     * @param removals at most {@value TableAccess#MAX_KEYS} removals with the same primary key
      */
     public Completable removeAll(List<TableRemoval<K>> removals) {
         return resources.loop().completable(() -> access.remove(removals));
     }
 
     /**
-     * The entries of a range, ordered by their keys as unsigned bytes. Pages are read on demand, so concurrent changes
-     * may be seen or not. An entry that exists all the time is seen once.
+     * Emits the entries in a range, in unsigned lexicographic key order. Pages are fetched on demand, so concurrent
+     * updates may or may not be visible. An entry that exists throughout the scan is emitted exactly once.
      */
     public Flowable<TableEntry<K, V>> entries(TableRange range) {
         return Flowable.fromPublisher(subscriber -> TableScan.entries(resources, access, range, subscriber));
     }
 
-    /** The keys of a range, read like {@link #entries} but without the values. */
+    /** Emits the keys in a range, with the same guarantees as {@link #entries}. */
     public Flowable<K> keys(TableRange range) {
         return Flowable.fromPublisher(subscriber -> TableScan.keys(resources, access, range, subscriber));
     }

@@ -3,7 +3,7 @@ package io.headrace.client;
 
 import org.jspecify.annotations.Nullable;
 
-/** The scope, stream or other object of the call does not exist. */
+/** Indicates that the requested scope, stream or other resource does not exist. */
 public final class NotFoundException extends HeadraceException {
     private static final long serialVersionUID = 1L;
 

@@ -9,24 +9,24 @@ import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
 
 /**
- * An idempotent writer: stores events that the program numbers 1, 2, 3 and so on, each exactly once. The stream
- * remembers the last number that it stored for each producer. So the program may write an event again after any
- * failure, including a restart of the program or of the server. An event is stored only after all earlier ones, even
- * those with other routing keys, so the stored events of a producer never have a gap.
+ * An idempotent writer. The application assigns consecutive sequence numbers starting at 1, and each event is stored
+ * exactly once. The stream tracks each producer's last stored sequence number, so events can safely be resent after any
+ * failure, including an application or server restart. An event is stored only after all preceding events, regardless
+ * of routing key, so the stored sequence never has gaps.
  *
- * <p>This order has a price: consecutive events whose keys belong to different segments are not sent together, but wait
- * for each other. Events without keys are sent together.
+ * <p>This ordering limits throughput: consecutive events that route to different segments are sent sequentially instead
+ * of being batched. Events without routing keys are batched.
  *
- * <p>A producer has one active writer. A newer writer fences the older one, whose writes then fail with {@link
- * ConflictException}. After any {@link HeadraceException} other than {@link OutOfSequenceException} and {@link
- * OverloadedException} a writer takes no more events, and a new one finds out which were stored. May be used by any
- * thread; the order of writing is the order of subscription.
+ * <p>Each producer has one active writer. A new writer fences the previous one, whose writes then fail with
+ * {@link ConflictException}. Any {@link HeadraceException} other than {@link OutOfSequenceException} and
+ * {@link OverloadedException} is fatal to the writer; create a new writer to determine which events were stored.
+ * Thread-safe; the write order is the subscription order.
  *
- * <p>A writer fails with {@link NotFoundException} when its stream was deleted, also for events that it has stored before.
- * In a stream that is created again under the name, a new writer begins with 1.
+ * <p>If the stream is deleted, writes fail with {@link NotFoundException}, even for events that were already stored. If
+ * the stream is recreated, a new writer starts at 1.
  */
 public final class NumberedWriter<T> {
-    /** The largest number that an event can have: up to here JSON numbers are exact in all languages. */
+    /** The maximum sequence number. Integers up to this value are represented exactly by all JSON implementations. */
     public static final long MAX_SEQUENCE = (1L << 53) - 1;
 
     private final Resources resources;
@@ -44,29 +44,33 @@ public final class NumberedWriter<T> {
     }
 
     /**
-     * Takes over from other writers of this producer. Emits the number of the last stored event, 0 if there is none.
+     * Fences this producer's other writers and emits the last stored sequence number, or 0 if no event has been stored.
      */
     public Single<Long> last() {
         return resources.loop().single(writer::last);
     }
 
     /**
-     * Writes an event. When it is durable, emits true, or false if it had been written before.
+     * Writes an event. Once the event is durable, emits true if it is new or false if it is a duplicate. Fails with
+     * {@link OutOfSequenceException} if a sequence number was skipped. The event is serialized on an event loop.
      *
-     * @param sequence the number after that of the previous event; a gap fails with {@link OutOfSequenceException}
+     * @param sequence the previous event's sequence number plus one, from 1 to {@link #MAX_SEQUENCE}
      */
     public Single<Boolean> write(long sequence, String routingKey, T event) {
         return resources.loop().single(() -> writer.write(sequence, routingKey, serializer.serialize(event)));
     }
 
-    /** Writes an event without a routing key. Such events of a producer are stored in order, too. */
+    /**
+     * Writes an event without a routing key. These events are also stored in sequence order; see
+     * {@link #write(long, String, Object)}.
+     */
     public Single<Boolean> write(long sequence, T event) {
         return resources.loop().single(() -> writer.write(sequence, null, serializer.serialize(event)));
     }
 
     /**
-     * Closes the writer, which takes no more events. Completes when all earlier ones are durable and the stream has
-     * recorded that; fails if the writer has failed before.
+     * Closes the writer. Completes when all previous events are durable and the stream has recorded the last sequence
+     * number. Fails if the writer has already failed.
      */
     public Completable close() {
         return resources.loop().completable(writer::close);

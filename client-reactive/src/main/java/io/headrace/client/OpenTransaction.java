@@ -6,13 +6,14 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A transaction that has not ended.
+ * Describes a transaction that has not yet completed.
  *
- * @param status {@code OPEN}, or {@code COMMITTING} or {@code ABORTING} if its end is decided
- * @param age since it was begun
- * @param lease how long it stays open if nobody renews that; empty if it is prepared, or its end is decided
- * @param owner who has prepared it; empty if it is not prepared, or its end is decided
- * @param number under which its owner will commit it; 0 without an owner
+ * @param id the transaction ID
+ * @param status {@code OPEN}, or {@code COMMITTING} or {@code ABORTING} once the outcome is decided
+ * @param age the time since the transaction began
+ * @param lease the time until the transaction expires unless renewed; empty if it is prepared or its outcome is decided
+ * @param owner the owner that prepared the transaction; empty if it is not prepared or its outcome is decided
+ * @param number the owner's commit number, or 0 if there is no owner
  */
 public record OpenTransaction(
         UUID id,
@@ -22,7 +23,10 @@ public record OpenTransaction(
         Optional<String> owner,
         long number) {
 
-    /** Whether it waits for its owner, and does not expire. */
+    /**
+     * Returns whether the transaction is prepared. A prepared transaction awaits its owner's commit and does not
+     * expire.
+     */
     public boolean isPrepared() {
         return owner.isPresent();
     }

@@ -1,7 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-/** An event of a {@link NumberedWriter} does not have the next number. Nothing was changed. */
+/**
+ * Indicates that an event passed to a {@link NumberedWriter} does not have the expected sequence number. The event was
+ * not written.
+ */
 public final class OutOfSequenceException extends HeadraceException {
     private static final long serialVersionUID = 1L;
 
@@ -12,7 +15,7 @@ public final class OutOfSequenceException extends HeadraceException {
         this.last = last;
     }
 
-    /** The last number that was accepted; the next event must have the one after it. */
+    /** Returns the last accepted sequence number. The next event must use this number plus one. */
     public long last() {
         return last;
     }

@@ -3,7 +3,7 @@ package io.headrace.client;
 
 import org.jspecify.annotations.Nullable;
 
-/** The client refused the call because too much is under way already. Nothing was sent. */
+/** Indicates that the client rejected an operation because its in-flight limit was reached. No request was sent. */
 public final class OverloadedException extends HeadraceException {
     private static final long serialVersionUID = 1L;
 

@@ -10,20 +10,20 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * How far a reader has come in each of its segments.
+ * A reader's position in each of its segments.
  *
- * @param places by full name of the segment
+ * @param places the per-segment positions, keyed by qualified segment name
  */
 public record Position(SortedMap<String, Place> places) {
 
     /**
-     * How far a reader has come in one segment.
+     * A reader's position in one segment.
      *
-     * @param offset in bytes; {@link #FINISHED} if there is nothing left in the segment
-     * @param range key range of the segment, if known
+     * @param offset the byte offset, or {@link #FINISHED} if the segment is fully read
+     * @param range the segment's key range, if known
      */
     public record Place(long offset, Optional<KeyRange> range) {
-        /** Stands for the end of a sealed segment. */
+        /** The offset that denotes the end of a sealed segment. */
         public static final long FINISHED = -1;
     }
 
@@ -36,9 +36,9 @@ public record Position(SortedMap<String, Place> places) {
     }
 
     /**
-     * The part of the position that belongs to one stream, as a cut.
+     * Returns the offsets for one stream as a stream cut.
      *
-     * @throws IllegalArgumentException if the reader had no segments of that stream
+     * @throws IllegalArgumentException if this position contains no segments of that stream
      */
     public StreamCut toStreamCut(StreamName stream) {
         SortedMap<Long, Long> offsets = new TreeMap<>();
@@ -49,15 +49,15 @@ public record Position(SortedMap<String, Place> places) {
         return new StreamCut(stream, offsets);
     }
 
-    /** The position in the binary format that all clients share. */
+    /** Serializes this position in the Pravega-compatible binary format. */
     public byte[] toBytes() {
         return PositionFormat.toBytes(this);
     }
 
     /**
-     * Parses the bytes that {@link #toBytes} returns, whichever client wrote them.
+     * Deserializes a position written by {@link #toBytes} or by the Pravega client.
      *
-     * @throws IllegalArgumentException if the bytes are not a position
+     * @throws IllegalArgumentException if the bytes are not a valid position
      */
     public static Position fromBytes(byte[] bytes) {
         return PositionFormat.fromBytes(bytes);

@@ -3,7 +3,7 @@ package io.headrace.client;
 
 import org.jspecify.annotations.Nullable;
 
-/** A server violated the protocol, or the data in a segment does not have the expected format. */
+/** Indicates that a server violated the protocol or that segment data is not in the expected format. */
 public final class ProtocolException extends HeadraceException {
     private static final long serialVersionUID = 1L;
 

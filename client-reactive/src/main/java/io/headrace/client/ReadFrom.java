@@ -3,37 +3,39 @@ package io.headrace.client;
 
 import java.time.Instant;
 
-/** Where an {@link EventReader} begins. */
+/** The start position of an {@link EventReader}. */
 public sealed interface ReadFrom {
 
-    /** At the oldest data that is left. */
+    /** Starts at the oldest retained data. */
     static ReadFrom earliest() {
         return new Earliest();
     }
 
     /**
-     * At the current end: reads only events written from now on, and nothing if the stream is sealed. "Now" is when the
-     * reading begins, a moment after the subscription.
+     * Starts at the tail, so only new events are read and a sealed stream yields none. The tail is resolved
+     * asynchronously, shortly after subscription.
      */
     static ReadFrom latest() {
         return new Latest();
     }
 
+    /** Starts at the given stream cut, which must belong to the reader's stream. */
     static ReadFrom cut(StreamCut cut) {
         return new Cut(cut);
     }
 
-    /** After the event whose {@link Event#position()} this is. */
+    /** Resumes after the event with the given {@link Event#position()}. */
     static ReadFrom position(Position position) {
         return new At(position);
     }
 
     /**
-     * At the first event that the server got at {@code time} or later, whatever times its writers have noted; at the current end
-     * if that is still to come. Events of a transaction count from its commit.
+     * Starts at the first event that the server received at or after {@code time}, or at the tail if the time is in the
+     * future. Writer timestamps are ignored. Transactional events use their commit time.
      *
-     * <p>This is exact to the second. Where events come all the time, the server remembers them to the minute for an hour, to the
-     * hour for two days, to the day for a year, and to 30 days after that. Then some events that are older come, too.
+     * <p>The precision is one second. For continuously written streams it decreases with age: one minute for the last
+     * hour, one hour for the last two days, one day for the last year, and 30 days beyond that. The reader may
+     * therefore also receive some older events.
      */
     static ReadFrom time(Instant time) {
         return new Time(time);

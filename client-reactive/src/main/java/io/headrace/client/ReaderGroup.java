@@ -16,23 +16,24 @@ import java.util.SortedSet;
 import java.util.function.Supplier;
 
 /**
- * A group of readers that share streams: each segment is read by one of them at a time. Readers of the published
- * Pravega client may be members of the same group. May be used by any thread.
+ * A group of readers that consume streams together. Each segment is assigned to one reader at a time. Readers that use
+ * the Pravega client can join the same group. Thread-safe.
  */
 public final class ReaderGroup {
 
     /**
-     * How many segments each reader has.
+     * The distribution of segments among readers.
      *
-     * @param segments number of segments, by reader
-     * @param unassigned number of segments without a reader
+     * @param segments the segment count, keyed by reader name
+     * @param unassigned the number of unassigned segments
      */
     public record Distribution(SortedMap<String, Integer> segments, int unassigned) {}
 
     /**
-     * A checkpoint that is under way.
+     * A checkpoint in progress.
      *
-     * @param waitingFor the readers that have not passed it
+     * @param name the checkpoint name
+     * @param waitingFor the readers that have not yet passed the checkpoint
      */
     public record PendingCheckpoint(String name, SortedSet<String> waitingFor) {}
 
@@ -50,23 +51,25 @@ public final class ReaderGroup {
         this.control = new GroupControl(own, scope, name);
     }
 
+    /** Returns the scope that contains the group. */
     public String scope() {
         return scope;
     }
 
+    /** Returns the group name, without the scope. */
     public String name() {
         return name;
     }
 
-    /** The settings of the group. Fails with {@link NotFoundException} if it does not exist. */
+    /** Emits the group's configuration. Fails with {@link NotFoundException} if the group does not exist. */
     public Single<ReaderGroupConfiguration> configuration() {
         return own.loop().single(control::settings);
     }
 
     /**
-     * A reader that joins the group when somebody subscribes to its events.
+     * Creates a reader that joins the group on subscription.
      *
-     * @param reader unique in the group; letters, digits, dots and hyphens
+     * @param reader the reader name, unique within the group; may contain letters, digits, dots and hyphens
      * @throws IllegalArgumentException if the name is invalid
      */
     public <T> GroupReader<T> reader(String reader, Serializer<T> serializer) {
@@ -76,41 +79,47 @@ public final class ReaderGroup {
         return new GroupReader<>(resources, scope, name, reader, serializer, ReaderOptions.defaults());
     }
 
-    /** The readers that have joined and not left. */
+    /** Emits the names of the current members. */
     public Single<SortedSet<String>> readers() {
         return own.loop().single(() -> control.state().map(GroupView::readers));
     }
 
+    /** Emits the number of segments assigned to each reader. */
     public Single<Distribution> distribution() {
         return own.loop().single(() -> control.state().map(GroupView::distribution));
     }
 
-    /** The segments of each reader, by their full names. */
+    /** Emits the qualified names of the assigned segments, keyed by reader name. */
     public Single<SortedMap<String, SortedSet<String>>> assignments() {
         return own.loop().single(() -> control.state().map(GroupView::assignments));
     }
 
-    /** The checkpoints that are under way, the oldest first. */
+    /** Emits the checkpoints in progress, oldest first. */
     public Single<List<PendingCheckpoint>> pendingCheckpoints() {
         return own.loop().single(() -> control.state().map(GroupView::pendingCheckpoints));
     }
 
     /**
-     * Declares a reader gone, so that others take over its segments, from its last checkpoint on. No effect if there is
-     * no reader of that name.
+     * Declares a reader offline. Other readers take over its segments, resuming from its last checkpoint. Has no effect
+     * if the reader is not a member.
      */
     public Completable readerOffline(String reader) {
         return own.loop().completable(() -> control.offline(reader, Optional.empty()));
     }
 
-    /** Declares a reader gone, so that others take over after the event whose {@link Event#position} this is. */
+    /**
+     * Declares a reader offline. Other readers take over its segments, resuming from the given position.
+     *
+     * @param last the {@link Event#position} of the last event that the reader processed
+     */
     public Completable readerOffline(String reader, Position last) {
         return own.loop().completable(() -> control.offline(reader, Optional.of(last)));
     }
 
     /**
-     * Takes a checkpoint, and emits it when all readers have passed it. Fails with {@link ConflictException} if one of
-     * the last few checkpoints has the same name, or if as many are under way as the configuration allows.
+     * Starts a checkpoint with the given name and emits it once all readers have passed it. Fails with
+     * {@link ConflictException} if a recent checkpoint has the same name or the
+     * {@link ReaderGroupConfiguration#maxCheckpoints} limit is reached.
      */
     public Single<Checkpoint> checkpoint(String checkpoint) {
         return own.loop()
@@ -119,7 +128,8 @@ public final class ReaderGroup {
     }
 
     /**
-     * The current positions of all readers, by {@code scope/stream}. Takes a checkpoint that subscribers do not notice.
+     * Emits the current positions of all readers, keyed by {@code scope/stream}. This takes a checkpoint that is not
+     * visible to subscribers.
      */
     public Single<SortedMap<String, StreamCut>> streamCuts() {
         return Single.defer(() -> {
@@ -129,48 +139,57 @@ public final class ReaderGroup {
     }
 
     /**
-     * Where the group is, by {@code scope/stream}: the positions that readers have reported last, and where nobody reads,
-     * those where the next reader begins. Does not ask the readers. A stream that was read to its end is left out.
+     * Emits the last reported reader positions, keyed by {@code scope/stream}, without contacting the readers. For
+     * unassigned segments, the cut holds the offset at which the next reader will start. Fully read streams are
+     * omitted.
      */
     public Single<SortedMap<String, StreamCut>> lastKnownCuts() {
         return own.loop().single(() -> control.state().map(GroupView::lastRead));
     }
 
     /**
-     * Where the group would go on if all its readers were gone now, by {@code scope/stream}: at the last checkpoint, or
-     * where a reader has begun or left since. A reset to these cuts loses nothing, but may repeat events.
+     * Emits the positions from which the group would resume if all readers failed now, keyed by {@code scope/stream}.
+     * These are the offsets of the last checkpoint, or later offsets at which a reader started or left. Resetting to
+     * these cuts loses no events but may redeliver some.
      */
     public Single<SortedMap<String, StreamCut>> confirmedCuts() {
         return own.loop().single(() -> control.state().map(GroupView::confirmed));
     }
 
     /**
-     * What the group has not read of each of its streams, by {@code scope/stream}: from {@link #lastKnownCuts} to the
-     * present end. Also tells if something is missing, in which case that is not an error.
+     * Emits the lag between {@link #lastKnownCuts} and the tail of each stream, keyed by {@code scope/stream}. Deleted
+     * data is reported in {@link StreamLag#deleted} instead of causing an error.
      */
     public Single<SortedMap<String, StreamLag>> lag() {
         return own.loop().single(control::lag);
     }
 
     /**
-     * The number of bytes left to read after the last checkpoint, or after the last reported positions if there was
-     * none. This is the metric of the published client; {@link #lag} is up to date while the group reads.
+     * Emits the number of unread bytes after the last checkpoint, or after the last reported positions if no checkpoint
+     * exists. This matches the Pravega client's metric; use {@link #lag} for a value that stays current between
+     * checkpoints.
      */
     public Single<Long> unreadBytes() {
         return own.loop().single(control::unreadBytes);
     }
 
-    /** Restarts the group with other settings. All readers fail with {@link ClosedException} and have to join again. */
+    /** Resets the group with a new configuration. All readers fail with {@link ClosedException} and must rejoin. */
     public Completable reset(ReaderGroupConfiguration settings) {
         return own.loop().completable(() -> control.reset(state -> settings));
     }
 
-    /** Restarts the group at a checkpoint. Streams that are not part of it begin where the settings say. */
+    /**
+     * Resets the group to a checkpoint. Streams not included in the checkpoint restart at their configured start
+     * position. All readers fail with {@link ClosedException} and must rejoin.
+     */
     public Completable resetTo(Checkpoint checkpoint) {
         return own.loop().completable(() -> control.reset(state -> GroupView.startingAt(state, checkpoint.cuts())));
     }
 
-    /** Restarts the group at the last completed checkpoint, or where the settings say if there was none. */
+    /**
+     * Resets the group to the last completed checkpoint, or to the configured start positions if no checkpoint exists.
+     * All readers fail with {@link ClosedException} and must rejoin.
+     */
     public Completable resetToLastCheckpoint() {
         return own.loop()
                 .completable(
@@ -178,17 +197,17 @@ public final class ReaderGroup {
     }
 
     /**
-     * Up to where the server may delete data as far as this group is concerned, by {@code scope/stream}: the cuts that were released
-     * last, or where the group begins to read. Only for groups that hold back retention; without those streams that it does not hold
-     * back.
+     * Emits the cuts up to which this group allows truncation, keyed by {@code scope/stream}. These are the most
+     * recently released cuts or, initially, the group's start positions. Applies only to groups that retain data;
+     * streams that the group does not retain are omitted.
      */
     public Single<SortedMap<String, StreamCut>> releasedCuts() {
         return own.loop().single(control::released);
     }
 
     /**
-     * Allows the server to delete data before these cuts. For groups whose retention is {@link
-     * ReaderGroupConfiguration.Retention#BY_USER}.
+     * Allows the server to delete data before the given cuts. Applies to groups with retention mode
+     * {@link ReaderGroupConfiguration.Retention#BY_USER}.
      */
     public Completable release(Collection<StreamCut> cuts) {
         List<StreamCut> all = List.copyOf(cuts);
@@ -196,10 +215,11 @@ public final class ReaderGroup {
     }
 
     /**
-     * Moves the group past damaged ranges that an operator has skipped. This is needed only for readers of the Pravega client, which
-     * cannot skip by themselves. It affects segments that no reader owns and whose next event is in such a range.
+     * Moves the group past damaged ranges that an operator has skipped. This is needed only for Pravega client readers,
+     * which cannot skip automatically. It affects unassigned segments whose next event is in such a range. Fails with
+     * {@link ConflictException} if a reader concurrently acquires one of these segments.
      *
-     * @return the new offsets, by segment; fails with {@link ConflictException} if a reader acquires such a segment meanwhile
+     * @return the new offsets, keyed by segment name
      */
     public Single<SortedMap<String, Long>> skipDamage() {
         return own.loop().single(control::skipDamage);

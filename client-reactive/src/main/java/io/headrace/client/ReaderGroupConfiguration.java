@@ -9,15 +9,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The settings of a reader group.
+ * The immutable configuration of a reader group.
  *
- * @param streams which parts of which streams to read, by {@code scope/stream}
- * @param checkpointInterval how often the group takes a checkpoint by itself; zero: never. Only at checkpoints do
- *     readers hand over segments, and start the successors of segments that were read to their end. So without
- *     automatic checkpoints the program has to take some.
- * @param refreshInterval how often readers fetch the state of the group
- * @param maxCheckpoints how many checkpoints may be under way at once, at least 1
- * @param retention whether the group keeps its streams from being truncated
+ * @param streams the streams to read and their bounds, keyed by {@code scope/stream}; must not be empty
+ * @param checkpointInterval the interval between automatic checkpoints, or zero to disable them. Readers hand over
+ *     segments and move on to successors only at checkpoints, so an application that disables automatic checkpoints
+ *     must take its own.
+ * @param refreshInterval the interval at which readers fetch the group state, at least 1 ms
+ * @param maxCheckpoints the maximum number of concurrent checkpoints, at least 1
+ * @param retention how the group protects unread data from truncation
  */
 public record ReaderGroupConfiguration(
         SortedMap<String, Bounds> streams,
@@ -30,26 +30,27 @@ public record ReaderGroupConfiguration(
     private static final int MAX_CHECKPOINTS = 3;
 
     /**
-     * The part of a stream that the group reads.
+     * The range of a stream that the group reads.
      *
-     * @param from where to begin; empty for the oldest data
-     * @param to where to end; empty to read on for ever
+     * @param from the start cut, or empty to start at the oldest retained data
+     * @param to the end cut, or empty to read indefinitely
      */
     public record Bounds(Optional<StreamCut> from, Optional<StreamCut> to) {
-        /** All of a stream. */
+        /** The entire stream. */
         public static final Bounds NONE = new Bounds(Optional.empty(), Optional.empty());
     }
 
     /**
-     * How far a group keeps data of its streams from being deleted by their retention policies, whose maximum still holds.
-     * It begins where the group begins. A group that nobody reads any more keeps its data, too, until it is deleted.
+     * Controls how a group protects data from deletion by a stream's retention policy. The policy's upper bound still
+     * applies. Initially, all data after the group's start position is retained. A group without active readers
+     * continues to retain data until the group is deleted.
      */
     public enum Retention {
-        /** Not at all. */
+        /** The group does not affect retention. */
         NONE(0),
-        /** Data after the cuts given to {@link ReaderGroup#release} is kept. */
+        /** Retains data after the cuts passed to {@link ReaderGroup#release}. */
         BY_USER(1),
-        /** Data after the last checkpoint is kept. */
+        /** Retains data after the last checkpoint. */
         BY_CHECKPOINT(2);
 
         private final int number;
@@ -58,27 +59,32 @@ public record ReaderGroupConfiguration(
             this.number = number;
         }
 
-        /** The number of this value in the protocol. */
+        /** Returns the protocol value of this mode. */
         public int number() {
             return number;
         }
 
-        /** The value with this number; {@link #NONE} if there is none. */
+        /** Returns the mode for a protocol value, or {@link #NONE} if the value is unknown. */
         public static Retention of(int number) {
             return number == BY_USER.number ? BY_USER : number == BY_CHECKPOINT.number ? BY_CHECKPOINT : NONE;
         }
     }
 
-    /** @throws IllegalArgumentException if there is no stream, or a setting out of bounds */
+    /**
+     * @throws IllegalArgumentException if no stream is given, a cut belongs to a different stream, or a value is out of
+     *     range
+     */
     public ReaderGroupConfiguration {
         streams = Collections.unmodifiableSortedMap(new TreeMap<>(streams));
         if (streams.isEmpty()) {
-            throw new IllegalArgumentException("a reader group needs a stream");
+            throw new IllegalArgumentException("reader group must have at least one stream");
         }
         streams.forEach(ReaderGroupConfiguration::check);
         if (checkpointInterval.isNegative() || refreshInterval.toMillis() < 1 || maxCheckpoints < 1) {
-            throw new IllegalArgumentException("settings of a reader group are out of bounds: checkpoints every "
-                    + checkpointInterval + ", at most " + maxCheckpoints + ", refreshed every " + refreshInterval);
+            throw new IllegalArgumentException(
+                    "invalid reader group configuration: checkpointInterval must not be negative (got "
+                            + checkpointInterval + "), maxCheckpoints must be at least 1 (got " + maxCheckpoints
+                            + "), refreshInterval must be at least 1 ms (got " + refreshInterval + ")");
         }
     }
 
@@ -86,11 +92,14 @@ public record ReaderGroupConfiguration(
         StreamName name = StreamName.of(stream);
         if (!bounds.from().map(cut -> cut.stream().equals(name)).orElse(true)
                 || !bounds.to().map(cut -> cut.stream().equals(name)).orElse(true)) {
-            throw new IllegalArgumentException("the cuts " + bounds + " do not belong to the stream " + stream);
+            throw new IllegalArgumentException("stream cuts must belong to " + stream + ", got " + bounds);
         }
     }
 
-    /** Reads whole streams, with a checkpoint every 30 seconds and no influence on retention. */
+    /**
+     * Returns a configuration that reads the given streams in full, with a 30-second checkpoint interval, a 3-second
+     * refresh interval, up to 3 concurrent checkpoints and no effect on retention.
+     */
     public static ReaderGroupConfiguration of(StreamName... streams) {
         SortedMap<String, Bounds> all = new TreeMap<>();
         for (StreamName stream : streams) {
@@ -100,7 +109,7 @@ public record ReaderGroupConfiguration(
                 all, CHECKPOINT_INTERVAL, REFRESH_INTERVAL, MAX_CHECKPOINTS, Retention.NONE);
     }
 
-    /** Adds a stream, or changes the part of it that is read. */
+    /** Returns a copy with the given stream added, or with its bounds replaced if it is already present. */
     public ReaderGroupConfiguration withStream(StreamName stream, Bounds bounds) {
         SortedMap<String, Bounds> all = new TreeMap<>(streams);
         all.put(stream.toString(), bounds);
@@ -108,9 +117,9 @@ public record ReaderGroupConfiguration(
     }
 
     /**
-     * Leaves a stream out; no effect if it is not there.
+     * Returns a copy without the given stream, if present.
      *
-     * @throws IllegalArgumentException if it is the only one
+     * @throws IllegalArgumentException if no stream would remain
      */
     public ReaderGroupConfiguration without(StreamName stream) {
         SortedMap<String, Bounds> all = new TreeMap<>(streams);
@@ -119,16 +128,17 @@ public record ReaderGroupConfiguration(
     }
 
     /**
-     * Changes where streams begin; those without a cut stay as they are.
+     * Returns a copy with the given start cuts. Other streams are unchanged.
      *
-     * @throws IllegalArgumentException if a cut is of another stream, or of one that the group does not read
+     * @throws IllegalArgumentException if a cut does not match its key, or the group does not read the stream
      */
     public ReaderGroupConfiguration from(Map<StreamName, StreamCut> cuts) {
         SortedMap<String, Bounds> all = new TreeMap<>(streams);
         cuts.forEach((stream, cut) -> {
             Bounds before = all.get(stream.toString());
             if (before == null) {
-                throw new IllegalArgumentException("the group does not read " + stream + ", but " + streams.keySet());
+                throw new IllegalArgumentException(
+                        "reader group does not read " + stream + "; its streams are " + streams.keySet());
             }
             all.put(stream.toString(), new Bounds(Optional.of(cut), before.to()));
         });
@@ -139,18 +149,22 @@ public record ReaderGroupConfiguration(
         return new ReaderGroupConfiguration(others, checkpointInterval, refreshInterval, maxCheckpoints, retention);
     }
 
+    /** Returns a copy with the given checkpoint interval. Zero disables automatic checkpoints. */
     public ReaderGroupConfiguration withCheckpointInterval(Duration interval) {
         return new ReaderGroupConfiguration(streams, interval, refreshInterval, maxCheckpoints, retention);
     }
 
+    /** Returns a copy with the given refresh interval, which must be at least 1 ms. */
     public ReaderGroupConfiguration withRefreshInterval(Duration interval) {
         return new ReaderGroupConfiguration(streams, checkpointInterval, interval, maxCheckpoints, retention);
     }
 
+    /** Returns a copy with the given limit on concurrent checkpoints, which must be at least 1. */
     public ReaderGroupConfiguration withMaxCheckpoints(int number) {
         return new ReaderGroupConfiguration(streams, checkpointInterval, refreshInterval, number, retention);
     }
 
+    /** Returns a copy with the given retention mode. */
     public ReaderGroupConfiguration withRetention(Retention other) {
         return new ReaderGroupConfiguration(streams, checkpointInterval, refreshInterval, maxCheckpoints, other);
     }

@@ -13,7 +13,7 @@ import io.vertx.core.Future;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Manages the reader groups of a scope. Calls begin on subscription. */
+/** Manages the reader groups in a scope. Operations start on subscription. Thread-safe. */
 public final class ReaderGroups {
     private static final String PREFIX = Names.readerGroupStream("");
 
@@ -26,18 +26,21 @@ public final class ReaderGroups {
     }
 
     /**
-     * Creates a group. Emits false if it exists already with these settings, and fails with {@link ConflictException}
-     * if it has others.
+     * Creates a group. Emits false if it already exists with the same configuration, or fails with
+     * {@link ConflictException} if the configuration differs.
      *
-     * @param name letters, digits, dots and hyphens
+     * @param name the group name; may contain letters, digits, dots and hyphens
+     * @throws IllegalArgumentException if the name is invalid
      */
     public Single<Boolean> create(String name, ReaderGroupConfiguration settings) {
         return once(name, control -> control.create(settings));
     }
 
     /**
-     * Deletes a group, even if it has readers; false if there is none. After a lost connection that may be because this very
-     * call has deleted it.
+     * Deletes a group, even if it has active readers. Emits false if it does not exist, which can also happen when a
+     * successful request is retried after a connection loss.
+     *
+     * @throws IllegalArgumentException if the name is invalid
      */
     public Single<Boolean> delete(String name) {
         return once(name, GroupControl::delete);
@@ -54,7 +57,7 @@ public final class ReaderGroups {
         });
     }
 
-    /** The names of all groups. */
+    /** Lists the names of all groups in the scope. */
     public Flowable<String> list() {
         return Flowable.defer(() -> {
             Resources own = resources.get();
@@ -67,7 +70,8 @@ public final class ReaderGroups {
     }
 
     /**
-     * A group by its name. This does not ask the server: if there is no such group, calls on the result fail.
+     * Returns a handle to a group without contacting the server. Operations on the handle fail if the group does not
+     * exist.
      *
      * @throws IllegalArgumentException if the name is invalid
      */

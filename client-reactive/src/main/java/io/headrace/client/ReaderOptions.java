@@ -2,53 +2,63 @@
 package io.headrace.client;
 
 /**
- * Settings of an {@link EventReader}.
+ * Immutable options for an {@link EventReader}, {@link GroupReader} or {@link SegmentReader}.
  *
- * @param maxBytesAhead bound on read-ahead over all segments, in bytes. Each segment has an equal share. Events that
- *     are larger than a share wait for room in a second budget of the same size; one that exceeds even that is fetched alone.
- * @param maxEventBytes size of the largest event to read; a larger one fails the reader with {@link ProtocolException}
- * @param skipTruncated whether to skip data that was deleted before it was read; otherwise the reader fails with {@link
- *     TruncatedException}
- * @param maxValueBytes a larger event may come without its value, which the program can {@linkplain EventReader#fetch
- *     fetch} when it has memory for it. Meant for programs with very many readers.
+ * @param maxBytesAhead the read-ahead limit in bytes, at least 1,024, divided equally among the segments. Events larger
+ *     than a segment's share wait for capacity in a second budget of the same size. Events that exceed that budget are
+ *     fetched one at a time.
+ * @param maxEventBytes the maximum event size in bytes, non-negative; a larger event fails the reader with
+ *     {@link ProtocolException}
+ * @param skipTruncated whether to skip data that was truncated before it was read, instead of failing with
+ *     {@link TruncatedException}
+ * @param maxValueBytes the size in bytes above which an event may be emitted without its value, non-negative. The
+ *     application can {@linkplain EventReader#fetch fetch} the value once memory is available. Intended for
+ *     applications with a large number of readers.
  */
 public record ReaderOptions(int maxBytesAhead, int maxEventBytes, boolean skipTruncated, int maxValueBytes) {
     private static final int MIN_BYTES_AHEAD = 1024;
 
-    /** @throws IllegalArgumentException if a setting is out of bounds */
+    /** @throws IllegalArgumentException if an option is out of range */
     public ReaderOptions {
         if (maxBytesAhead < MIN_BYTES_AHEAD) {
             throw new IllegalArgumentException(
-                    "bytes ahead must be at least " + MIN_BYTES_AHEAD + ", not " + maxBytesAhead);
+                    "maxBytesAhead must be at least " + MIN_BYTES_AHEAD + ", got " + maxBytesAhead);
         }
         if (maxEventBytes < 0 || maxValueBytes < 0) {
-            throw new IllegalArgumentException(
-                    "events cannot have " + Math.min(maxEventBytes, maxValueBytes) + " bytes");
+            throw new IllegalArgumentException("maxEventBytes and maxValueBytes must not be negative, got "
+                    + Math.min(maxEventBytes, maxValueBytes));
         }
     }
 
-    /** Every event comes with its value. */
+    /** Creates options that always fetch event values. */
     public ReaderOptions(int maxBytesAhead, int maxEventBytes, boolean skipTruncated) {
         this(maxBytesAhead, maxEventBytes, skipTruncated, Integer.MAX_VALUE);
     }
 
-    /** 4 MiB ahead, events of up to 1 GiB, each with its value, truncation is an error. */
+    /**
+     * Returns the default options: 4 MiB of read-ahead and a maximum event size of 1 GiB. Values are always fetched,
+     * and truncation is an error.
+     */
     public static ReaderOptions defaults() {
         return new ReaderOptions(4 << 20, 1 << 30, false);
     }
 
+    /** Returns a copy with the given read-ahead limit, which must be at least 1,024 bytes. */
     public ReaderOptions withMaxBytesAhead(int bytes) {
         return new ReaderOptions(bytes, maxEventBytes, skipTruncated, maxValueBytes);
     }
 
+    /** Returns a copy with the given maximum event size, in bytes. */
     public ReaderOptions withMaxEventBytes(int bytes) {
         return new ReaderOptions(maxBytesAhead, bytes, skipTruncated, maxValueBytes);
     }
 
+    /** Returns a copy that skips truncated data if {@code skip} is true, and fails on it otherwise. */
     public ReaderOptions withSkipTruncated(boolean skip) {
         return new ReaderOptions(maxBytesAhead, maxEventBytes, skip, maxValueBytes);
     }
 
+    /** Returns a copy that may omit values larger than the given size; see {@link Event#hasValue}. */
     public ReaderOptions withMaxValueBytes(int bytes) {
         return new ReaderOptions(maxBytesAhead, maxEventBytes, skipTruncated, bytes);
     }

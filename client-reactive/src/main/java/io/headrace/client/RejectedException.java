@@ -4,8 +4,9 @@ package io.headrace.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server rejected the call as not permitted, not supported or invalid. Nothing was changed. If the server does not know such
- * calls, as an older one may not, the cause is an {@link UnsupportedOperationException}.
+ * Indicates that the server rejected a request as unauthorized, unsupported or invalid. The request had no effect. If
+ * the server does not implement the operation, for example because it is an older version, the cause is an
+ * {@link UnsupportedOperationException}.
  */
 public final class RejectedException extends HeadraceException {
     private static final long serialVersionUID = 1L;

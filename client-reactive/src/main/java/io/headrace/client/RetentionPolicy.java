@@ -4,19 +4,20 @@ package io.headrace.client;
 import java.time.Duration;
 
 /**
- * How much of its past a stream keeps. Between the two bounds of a policy, data is kept only while a reader group needs
- * it.
+ * Determines how much data a stream retains. Between a policy's lower and upper bound, data is retained only while a
+ * reader group needs it. Constructors throw {@link IllegalArgumentException} if a bound is negative or a non-zero upper
+ * bound is less than the lower bound.
  */
 public sealed interface RetentionPolicy {
 
-    /** Keeps all data. */
+    /** Retains all data. */
     record Unlimited() implements RetentionPolicy {}
 
     /**
-     * Deletes data by its age.
+     * Time-based retention.
      *
-     * @param atLeast data younger than this is kept
-     * @param atMost data older than this is deleted, even if a reader group still needs it; zero for no such bound
+     * @param atLeast the minimum time to retain data
+     * @param atMost the age at which data is deleted even if a reader group still needs it, or zero for no limit
      */
     record ByTime(Duration atLeast, Duration atMost) implements RetentionPolicy {
         public ByTime {
@@ -29,11 +30,11 @@ public sealed interface RetentionPolicy {
     }
 
     /**
-     * Deletes the oldest data by the size of the stream.
+     * Size-based retention, which deletes the oldest data first.
      *
-     * @param atLeastBytes number of the newest bytes that are kept
-     * @param atMostBytes older data beyond this size is deleted, even if a reader group still needs it; 0 for no such
-     *     bound
+     * @param atLeastBytes the minimum number of bytes to retain
+     * @param atMostBytes the size in bytes above which data is deleted even if a reader group still needs it, or 0 for
+     *     no limit
      */
     record BySize(long atLeastBytes, long atMostBytes) implements RetentionPolicy {
         public BySize {
@@ -47,8 +48,9 @@ public sealed interface RetentionPolicy {
 
     private static void checkBounds(long atLeast, long atMost) {
         if (atLeast < 0 || atMost < 0 || (atMost > 0 && atMost < atLeast)) {
-            throw new IllegalArgumentException("a stream cannot keep at least " + atLeast + " and at most " + atMost
-                    + ": the second must not be less, and none below 0");
+            throw new IllegalArgumentException(
+                    "retention bounds must not be negative and the maximum must not be less than the minimum,"
+                            + " got minimum " + atLeast + " and maximum " + atMost);
         }
     }
 }

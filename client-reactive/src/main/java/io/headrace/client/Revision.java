@@ -2,19 +2,20 @@
 package io.headrace.client;
 
 /**
- * A position in a {@link RevisionedStream}: after an entry, or where the data begins.
+ * A position in a {@link RevisionedStream}, either after an entry or at the start of the data.
  *
- * @param segment full name of the segment that holds the stream
- * @param offset in bytes
- * @param index of a change in the entry that ends there; 0 where entries are not divided
+ * @param segment the qualified name of the stream's segment
+ * @param offset the byte offset in the segment
+ * @param index the index of a change within the entry that ends at this offset, or 0 if entries are not subdivided
  */
 public record Revision(String segment, long offset, int index) implements Comparable<Revision> {
     private static final int PARTS = 3;
 
-    /** @throws IllegalArgumentException if a number is negative */
+    /** @throws IllegalArgumentException if the offset or index is negative */
     public Revision {
         if (offset < 0 || index < 0) {
-            throw new IllegalArgumentException("no revision: offset " + offset + ", index " + index);
+            throw new IllegalArgumentException(
+                    "revision offset and index must not be negative, got offset " + offset + " and index " + index);
         }
     }
 
@@ -25,21 +26,22 @@ public record Revision(String segment, long offset, int index) implements Compar
         return byOffset != 0 ? byOffset : Integer.compare(index, other.index);
     }
 
-    /** The text format that all clients share: {@code segment:offset:index}. */
+    /** Returns the Pravega-compatible text format, {@code segment:offset:index}. */
     @Override
     public String toString() {
         return segment + ':' + offset + ':' + index;
     }
 
     /**
-     * Parses the text that {@link #toString} returns, whichever client wrote it.
+     * Parses a revision written by {@link #toString} or by the Pravega client.
      *
-     * @throws IllegalArgumentException if the text is not a revision
+     * @throws IllegalArgumentException if the text is not a valid revision
      */
     public static Revision parse(String text) {
         String[] parts = text.split(":", -1);
         if (parts.length != PARTS) {
-            throw new IllegalArgumentException("\"" + text + "\" is not a revision");
+            throw new IllegalArgumentException(
+                    "revision must have the form segment:offset:index, got \"" + text + "\"");
         }
         return new Revision(parts[0], Long.parseLong(parts[1]), Integer.parseInt(parts[2]));
     }

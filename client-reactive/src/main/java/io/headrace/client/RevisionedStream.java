@@ -15,18 +15,20 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A stream of one segment with conditional writes: an entry can be written on the condition that nobody has written
- * since a given revision. Several programs can coordinate through it. May be used by any thread.
+ * A single-segment stream with conditional writes, for coordination between processes. A conditional write succeeds
+ * only if the stream is unchanged since a given revision. Thread-safe.
  *
- * <p>Calls fail with {@link NotFoundException} if they get a revision of another stream, also of a deleted one that had this name.
+ * <p>Operations fail with {@link NotFoundException} if given a revision of a different stream, including a deleted
+ * stream with the same name.
  */
 public final class RevisionedStream<T> {
     private static final int PAGE_BYTES = 64 << 10;
 
     /**
-     * An entry that was read.
+     * An entry read from the stream.
      *
      * @param revision the position after the entry
+     * @param value the deserialized value
      */
     public record Entry<T>(Revision revision, T value) {}
 
@@ -40,19 +42,19 @@ public final class RevisionedStream<T> {
         this.serializer = serializer;
     }
 
-    /** Where the oldest remaining entry begins. */
+    /** Emits the revision at the start of the oldest retained entry. */
     public Single<Revision> oldest() {
         return resources.loop().single(() -> log.ends().compose(ends -> log.revision(ends.start())));
     }
 
-    /** Where the stream ends now. */
+    /** Emits the revision at the current end of the stream. */
     public Single<Revision> latest() {
         return resources.loop().single(() -> log.ends().compose(ends -> log.revision(ends.tail())));
     }
 
     /**
-     * The entries from a revision on, up to where the stream ends at the time of subscription. Fails with {@link
-     * TruncatedException} if entries in between have been deleted.
+     * Emits the entries from a revision to the end of the stream as of the time of subscription. Fails with
+     * {@link TruncatedException} if any of them has been truncated.
      */
     public Flowable<Entry<T>> read(Revision from) {
         return resources
@@ -85,8 +87,8 @@ public final class RevisionedStream<T> {
     }
 
     /**
-     * Appends an entry if the stream still ends at {@code latest}, so that nobody has written since. Emits the revision
-     * after the new entry. Completes without one if somebody was faster; then nothing was written.
+     * Appends an entry if the stream still ends at {@code latest}, and emits the revision after the new entry.
+     * Completes empty, writing nothing, if another entry was appended first.
      */
     public Maybe<Revision> writeIf(Revision latest, T value) {
         return resources
@@ -98,7 +100,7 @@ public final class RevisionedStream<T> {
                 .mapOptional(offset -> offset.map(end -> new Revision(latest.segment(), end, 0)));
     }
 
-    /** The revision that the stream's mark is set to; empty if there is no mark. */
+    /** Emits the marked revision, or completes empty if no mark is set. */
     public Maybe<Revision> mark() {
         return resources
                 .loop()
@@ -110,11 +112,11 @@ public final class RevisionedStream<T> {
     }
 
     /**
-     * Changes the mark by compare-and-set. Emits false if it is not at the expected revision. After a lost connection
-     * that may be because this very call has moved it.
+     * Atomically sets the mark if it has the expected value. Emits false otherwise, which can also happen when a
+     * successful request is retried after a connection loss.
      *
-     * @param expected the current mark; empty if there is none
-     * @param next the new mark; empty to remove it
+     * @param expected the expected mark, or empty to expect no mark
+     * @param next the new mark, or empty to clear it
      */
     public Single<Boolean> compareAndSetMark(Optional<Revision> expected, Optional<Revision> next) {
         return resources.loop().single(() -> log.verify(
@@ -126,7 +128,7 @@ public final class RevisionedStream<T> {
         return place.map(Revision::offset).orElse(RevisionLog.NO_MARK);
     }
 
-    /** Deletes everything before the revision. */
+    /** Deletes all entries before the given revision. */
     public Completable truncate(Revision start) {
         return resources.loop().completable(() -> log.verify(List.of(start))
                 .compose(own -> log.truncate(start.offset())));

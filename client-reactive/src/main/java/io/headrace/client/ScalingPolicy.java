@@ -1,13 +1,16 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-/** How the number of segments of a stream follows its load. */
+/**
+ * Determines how a stream's segment count adapts to load. Constructors throw {@link IllegalArgumentException} if a
+ * value is out of range.
+ */
 public sealed interface ScalingPolicy {
 
-    /** The initial number of segments, which is also the minimum; above 0. */
+    /** Returns the initial and minimum number of segments, at least 1. */
     int minSegments();
 
-    /** The number of segments changes only on request. */
+    /** Disables auto-scaling. The stream can still be scaled manually. */
     record Fixed(int minSegments) implements ScalingPolicy {
         public Fixed {
             checkPositive(minSegments, "number of segments");
@@ -15,10 +18,11 @@ public sealed interface ScalingPolicy {
     }
 
     /**
-     * Follows the rate of events: hot segments are split, cold neighbours are merged.
+     * Scales by event rate, splitting hot segments and merging adjacent cold ones.
      *
-     * @param eventsPerSecond target rate of one segment
-     * @param splitInto number of segments that replace a hot one, 2 or more
+     * @param eventsPerSecond the target rate per segment, at least 1
+     * @param splitInto the number of segments that replace a hot segment, at least 2
+     * @param minSegments the initial and minimum number of segments, at least 1
      */
     record ByEventRate(int eventsPerSecond, int splitInto, int minSegments) implements ScalingPolicy {
         public ByEventRate {
@@ -27,10 +31,11 @@ public sealed interface ScalingPolicy {
     }
 
     /**
-     * Follows the rate of data: hot segments are split, cold neighbours are merged.
+     * Scales by data rate, splitting hot segments and merging adjacent cold ones.
      *
-     * @param kibibytesPerSecond target rate of one segment
-     * @param splitInto number of segments that replace a hot one, 2 or more
+     * @param kibibytesPerSecond the target rate per segment in KiB/s, at least 1
+     * @param splitInto the number of segments that replace a hot segment, at least 2
+     * @param minSegments the initial and minimum number of segments, at least 1
      */
     record ByDataRate(int kibibytesPerSecond, int splitInto, int minSegments) implements ScalingPolicy {
         public ByDataRate {
@@ -41,14 +46,14 @@ public sealed interface ScalingPolicy {
     private static void checkRate(int rate, int splitInto, int minSegments) {
         checkPositive(rate, "rate");
         if (splitInto < 2) {
-            throw new IllegalArgumentException("a segment must be split into 2 or more, not " + splitInto);
+            throw new IllegalArgumentException("split factor must be at least 2, got " + splitInto);
         }
         checkPositive(minSegments, "number of segments");
     }
 
     private static void checkPositive(int value, String what) {
         if (value <= 0) {
-            throw new IllegalArgumentException("the " + what + " must be above 0, not " + value);
+            throw new IllegalArgumentException(what + " must be positive, got " + value);
         }
     }
 }

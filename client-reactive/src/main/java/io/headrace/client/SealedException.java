@@ -3,7 +3,7 @@ package io.headrace.client;
 
 import org.jspecify.annotations.Nullable;
 
-/** The stream is sealed and takes no more data. */
+/** Indicates that the stream is sealed and no longer accepts writes. */
 public final class SealedException extends HeadraceException {
     private static final long serialVersionUID = 1L;
 

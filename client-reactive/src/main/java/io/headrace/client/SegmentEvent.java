@@ -3,16 +3,19 @@ package io.headrace.client;
 
 import java.util.List;
 
-/** What a {@link SegmentReader} finds in one of its segments: some events, or that there are no more. */
+/**
+ * An item emitted by a {@link SegmentReader}: a batch of events, or a notification that a segment is finished or
+ * truncated.
+ */
 public sealed interface SegmentEvent<T> {
 
-    /** Full name of the segment. */
+    /** Returns the qualified segment name. */
     String segment();
 
     /**
-     * Events that follow those before.
+     * The next batch of events from a segment.
      *
-     * @param events at least one
+     * @param events the events in order; never empty
      */
     record Read<T>(String segment, List<Event<T>> events) implements SegmentEvent<T> {
         public Read {
@@ -21,17 +24,18 @@ public sealed interface SegmentEvent<T> {
     }
 
     /**
-     * All events were emitted, and the reader has let go of the segment.
+     * Signals that all events have been emitted and the segment has been removed from the reader.
      *
-     * @param offset where reading has ended, in bytes: the length of the segment, unless its range ended before
+     * @param offset the byte offset at which reading stopped: the segment length or the end of the range, whichever is
+     *     smaller
      */
     record Finished<T>(String segment, long offset) implements SegmentEvent<T> {}
 
     /**
-     * The events that would be next have been deleted, and the reader has let go of the segment. To go on with what is left, add it
-     * again.
+     * Signals that the next events were truncated and the segment has been removed from the reader. Add the segment
+     * again to read the remaining data.
      *
-     * @param startOffset the first offset that is left, in bytes; -1 if the whole segment is gone
+     * @param startOffset the offset of the first retained byte, or -1 if the segment was deleted
      */
     record Truncated<T>(String segment, long startOffset) implements SegmentEvent<T> {}
 }

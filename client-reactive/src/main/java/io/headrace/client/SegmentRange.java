@@ -6,44 +6,45 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A part of one segment that can be read by itself: a unit of work for a batch job.
+ * An independently readable range of one segment, used as a unit of work in batch jobs.
  *
- * @param fromOffset where it begins, in bytes
- * @param toOffset where it ends, exclusive
+ * @param fromOffset the start offset in bytes, inclusive
+ * @param toOffset the end offset in bytes, exclusive
  */
 public record SegmentRange(StreamName stream, long segmentId, long fromOffset, long toOffset) {
     private static final Pattern TEXT = Pattern.compile("(.+):(\\d{1,19})-(\\d{1,19})");
 
-    /** @throws IllegalArgumentException if it ends before it begins */
+    /** @throws IllegalArgumentException if a value is negative or the end precedes the start */
     public SegmentRange {
         if (segmentId < 0 || fromOffset < 0 || toOffset < fromOffset) {
-            throw new IllegalArgumentException(
-                    "no part of a segment: " + fromOffset + " to " + toOffset + " of " + segmentId);
+            throw new IllegalArgumentException("invalid range " + fromOffset + " to " + toOffset + " in segment "
+                    + segmentId + ": values must not be negative and the end must not precede the start");
         }
     }
 
-    /** How long it is, in bytes. */
+    /** Returns the length in bytes. */
     public long length() {
         return toOffset - fromOffset;
     }
 
-    /** {@code segment:from-to}, with the full name of the segment. */
+    /** Returns {@code segment:from-to}, using the qualified segment name. */
     @Override
     public String toString() {
         return SegmentName.of(stream.scope(), stream.name(), segmentId) + ":" + fromOffset + '-' + toOffset;
     }
 
     /**
-     * Parses the text that {@link #toString} returns.
+     * Parses the format produced by {@link #toString}.
      *
-     * @throws IllegalArgumentException if the text is not a range of a segment
+     * @throws IllegalArgumentException if the text is not a valid segment range
      */
     public static SegmentRange parse(String text) {
         Matcher matcher = TEXT.matcher(text);
         SegmentName segment =
                 matcher.matches() ? SegmentName.parse(matcher.group(1)).orElse(null) : null;
         if (segment == null) {
-            throw new IllegalArgumentException("\"" + text + "\" is not a part of a segment");
+            throw new IllegalArgumentException(
+                    "segment range must have the form segment:from-to, got \"" + text + "\"");
         }
         return new SegmentRange(
                 new StreamName(segment.scope(), segment.stream()),

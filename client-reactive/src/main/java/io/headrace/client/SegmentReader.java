@@ -11,9 +11,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads many segments, of any streams, as one flow and within one bound on memory. For programs that decide by themselves who reads
- * which segment, and in which order: {@link Administration#successors} tells what follows. All others use an {@link EventReader} or a
- * {@link ReaderGroup}.
+ * Reads segments from any number of streams into one {@link Flowable}, under a shared memory limit. Intended for
+ * applications that manage segment assignment and ordering themselves, using {@link Administration#successors}. Most
+ * applications should use an {@link EventReader} or a {@link ReaderGroup} instead.
  *
  * <pre>{@code
  * SegmentReader<String> reader = client.segmentReader(Serializers.utf8(), ReaderOptions.defaults());
@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * Flowable<SegmentEvent<String>> all = reader.events();
  * }</pre>
  *
- * <p>Segments may be added and removed at any time, by any thread, also before somebody subscribes. Each change takes effect a
- * moment later: until then events of the segment may still come.
+ * <p>Segments may be added and removed from any thread at any time, even before subscription. Changes are applied
+ * asynchronously, so a segment's events may still be emitted briefly after it is paused or removed.
  */
 public final class SegmentReader<T> {
     private final Resources resources;
@@ -30,7 +30,7 @@ public final class SegmentReader<T> {
     private final ReaderOptions options;
     private final AtomicBoolean isSubscribed = new AtomicBoolean();
 
-    // On the loop.
+    // Accessed only on the event loop.
     private final List<Consumer<SegmentSubscription<T>>> changes = new ArrayList<>();
     private @Nullable SegmentSubscription<T> subscription;
 
@@ -41,13 +41,16 @@ public final class SegmentReader<T> {
     }
 
     /**
-     * The events of all segments, several of one segment at a time: as many as are there, up to 256 KiB, or a single larger one.
-     * Segments take turns. Without demand nothing is read, and read-ahead stays within the bound in the options, for all segments
-     * together. Never completes, since segments may be added. Only for one subscriber.
+     * Emits batches of events from all segments, round-robin. A batch holds up to 256 KiB of available events from one
+     * segment, or a single larger event. Data is fetched only on demand, and total read-ahead is limited by
+     * {@link ReaderOptions#maxBytesAhead}.
+     *
+     * <p>Never completes, because more segments may be added. Only one subscription is allowed; further subscriptions
+     * fail with {@link IllegalStateException}.
      */
     public Flowable<SegmentEvent<T>> events() {
         return Flowable.defer(() -> isSubscribed.getAndSet(true)
-                ? Flowable.error(new IllegalStateException("a segment reader has one subscriber"))
+                ? Flowable.error(new IllegalStateException("segment reader allows only one subscription"))
                 : Flowable.fromPublisher(subscriber ->
                         SegmentSubscription.begin(resources, serializer, options, this::begun, subscriber)));
     }
@@ -59,30 +62,39 @@ public final class SegmentReader<T> {
     }
 
     /**
-     * Begins to read a segment, unless it is being read.
+     * Starts reading a segment. Has no effect if it is already being read.
      *
-     * @param range must begin at an event; {@link Long#MAX_VALUE} as its end to go on until the segment is sealed
+     * @param range must start at an event boundary; use {@link Long#MAX_VALUE} as the end offset to read until the
+     *     segment is sealed
      */
     public void add(SegmentRange range) {
         change(reading -> reading.add(range));
     }
 
     /**
-     * Stops reading a segment, for the time being. It may still turn out to be finished or truncated. No effect if it is not being
+     * Pauses a segment. It may still be reported as finished or truncated. Has no effect if the segment is not being
      * read.
      *
-     * @param segment its full name
+     * @param segment the qualified segment name
      */
     public void pause(String segment) {
         change(reading -> reading.pause(segment));
     }
 
-    /** Goes on with a segment that was paused. No effect if it is not being read. */
+    /**
+     * Resumes a paused segment. Has no effect if the segment is not being read.
+     *
+     * @param segment the qualified segment name
+     */
     public void resume(String segment) {
         change(reading -> reading.resume(segment));
     }
 
-    /** Stops reading a segment for good. No effect if it is not being read. */
+    /**
+     * Removes a segment from this reader. Has no effect if the segment is not being read.
+     *
+     * @param segment the qualified segment name
+     */
     public void remove(String segment) {
         change(reading -> reading.remove(segment));
     }

@@ -4,18 +4,18 @@ package io.headrace.client;
 import java.nio.ByteBuffer;
 
 /**
- * Turns events into bytes and back. May be called by several threads at once. Only these bytes are stored, so every
- * client with the same serializer can read them.
+ * Converts events to and from bytes. Only the serialized bytes are stored, so any client with a matching serializer can
+ * read them. Implementations must be thread-safe and must not block, because they may be called on an event loop.
  */
 public interface Serializer<T> {
 
-    /** The bytes of an event, possibly none. The array must not change afterwards. */
+    /** Serializes an event. The returned array may be empty and must not be modified afterwards. */
     byte[] serialize(T event);
 
     /**
-     * Reads an event from its bytes.
+     * Deserializes an event.
      *
-     * @param bytes all bytes of the event; they may be kept, and must not be changed
+     * @param bytes the complete payload, which may be retained but must not be modified
      */
     T deserialize(ByteBuffer bytes);
 }

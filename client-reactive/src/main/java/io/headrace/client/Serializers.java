@@ -4,11 +4,14 @@ package io.headrace.client;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** The serializers that come with the client. */
+/** Built-in serializers. */
 public final class Serializers {
     private Serializers() {}
 
-    /** Text as UTF-8, without a length. Invalid UTF-8 is read as replacement characters. */
+    /**
+     * Returns a serializer that encodes strings as UTF-8 without a length prefix. Malformed input is decoded to
+     * replacement characters.
+     */
     public static Serializer<String> utf8() {
         return new Serializer<>() {
             @Override
@@ -23,7 +26,7 @@ public final class Serializers {
         };
     }
 
-    /** Bytes as they are. */
+    /** Returns a serializer that copies byte arrays unchanged. */
     public static Serializer<byte[]> bytes() {
         return new Serializer<>() {
             @Override

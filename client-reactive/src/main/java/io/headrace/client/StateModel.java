@@ -4,27 +4,27 @@ package io.headrace.client;
 import java.util.List;
 
 /**
- * Defines a state and its changes, which programs share through a {@link StateSynchronizer}. All methods must depend on
- * their arguments alone, so that all programs come to the same state.
+ * Defines the state shared through a {@link StateSynchronizer} and the changes that apply to it. All methods must be
+ * pure functions, so that every process computes the same state. They are called on an event loop and must not block.
  *
- * @param <S> the state; immutable
- * @param <U> a change; immutable
+ * @param <S> the state type, which must be immutable
+ * @param <U> the change type, which must be immutable
  */
 public interface StateModel<S, U> {
 
-    /** The state after a change. */
+    /** Returns the result of applying a change to a state. */
     S apply(S state, U change);
 
     /**
-     * Serializes whole states. If programs of the published Pravega client share the state, reading must ignore extra
-     * bytes at the end, because that client leaves some.
+     * Returns the serializer for state snapshots. If the state is shared with the Pravega client, deserialization must
+     * ignore the trailing bytes that it writes.
      */
     Serializer<S> states();
 
-    /** Serializes changes. */
+    /** Returns the serializer for changes. */
     Serializer<U> changes();
 
-    /** The state after several changes. */
+    /** Returns the result of applying the changes in order. */
     default S applyAll(S state, List<? extends U> changes) {
         S next = state;
         for (U change : changes) {

@@ -9,9 +9,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A state that several programs share through a stream of one segment. Each program holds a copy, and the stream
- * decides on the order of changes. Calls are executed one after another, in the order of subscription. May be used by
- * any thread.
+ * Shares state between processes through a single-segment stream. Each process holds a local copy, and the stream
+ * determines the order of changes. Operations run sequentially in subscription order. Thread-safe.
  */
 public final class StateSynchronizer<S, U> {
     private final Resources resources;
@@ -22,38 +21,39 @@ public final class StateSynchronizer<S, U> {
         this.shared = new SharedState<>(resources, stream, model, change -> {});
     }
 
-    /** Writes the initial state; false, without effect, if there is a state already. */
+    /** Writes the initial state. Emits false and has no effect if the state is already initialized. */
     public Single<Boolean> initialize(S first) {
         return resources.loop().single(() -> shared.initialize(first));
     }
 
-    /** The state with all changes written so far. Fails with {@link NotFoundException} if it was never initialized. */
+    /** Emits the latest state. Fails with {@link NotFoundException} if the state has not been initialized. */
     public Single<S> fetch() {
         return resources.loop().single(shared::fetch);
     }
 
     /**
-     * Changes the state, with optimistic concurrency. If somebody else is faster, {@code changes} is called again with
-     * the newer state. So the changes that take effect were always computed from the state directly before them.
+     * Updates the state using optimistic concurrency control. On a conflict, {@code changes} is called again with the
+     * newer state, so changes are always applied to the state they were computed from.
      *
-     * @param changes computes the changes to a state, on an event loop; if there are none, nothing is written
-     * @return emits the state after the changes
+     * @param changes computes the changes for a state, or an empty list to skip the write; called on an event loop and
+     *     must not block
+     * @return the updated state
      */
     public Single<S> update(Function<? super S, ? extends List<? extends U>> changes) {
         return resources.loop().single(() -> shared.update(changes));
     }
 
     /**
-     * Writes changes unconditionally, for changes that are valid in any state. They show in the state when it is
-     * fetched.
+     * Appends changes unconditionally. Use this for changes that are valid in any state. They become visible on the
+     * next fetch.
      */
     public Completable append(List<? extends U> changes) {
         return resources.loop().completable(() -> shared.append(changes));
     }
 
     /**
-     * Writes a snapshot of the state, from which new programs start, and deletes everything before the previous
-     * snapshot. Slow programs still find the changes they need until the next compaction.
+     * Writes a state snapshot for new processes to start from, and truncates the stream at the previous snapshot.
+     * Lagging processes can still read the intervening changes until the next compaction.
      */
     public Completable compact() {
         return resources.loop().completable(shared::compact);

@@ -6,14 +6,15 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The settings of a stream.
+ * The immutable configuration of a stream.
  *
- * @param scaling how the number of segments follows the load
- * @param retention how much of the past is kept
- * @param tags words by which streams of a scope can be found
- * @param timestampPatience how long a writer that has stopped noting time holds back watermarks; zero: not at all
- * @param rolloverBytes size of the chunks in long-term storage; the server raises it to 1 MiB at least, and 0 stands
- *     for its default
+ * @param scaling how the segment count adapts to load
+ * @param retention how much data is retained
+ * @param tags labels for looking up streams within a scope
+ * @param timestampPatience how long watermarks wait for a writer that has stopped calling {@link EventWriter#noteTime};
+ *     zero disables waiting
+ * @param rolloverBytes the chunk size in long-term storage, in bytes, or 0 for the server default; values below 1 MiB
+ *     are rounded up
  */
 public record StreamConfiguration(
         ScalingPolicy scaling,
@@ -26,29 +27,40 @@ public record StreamConfiguration(
         tags = Set.copyOf(tags);
     }
 
-    /** A fixed number of segments, which changes only by hand. All data is kept. */
+    /**
+     * Returns a configuration with a fixed segment count and unlimited retention.
+     *
+     * @throws IllegalArgumentException if {@code segments} is less than 1
+     */
     public static StreamConfiguration fixed(int segments) {
         return of(new ScalingPolicy.Fixed(segments));
     }
 
-    /** The given scaling policy. All data is kept, and there are no tags. */
+    /** Returns a configuration with the given scaling policy, unlimited retention and no tags. */
     public static StreamConfiguration of(ScalingPolicy scaling) {
         return new StreamConfiguration(scaling, new RetentionPolicy.Unlimited(), Set.of(), Duration.ZERO, 0);
     }
 
+    /** Returns a copy with the given scaling policy. */
     public StreamConfiguration withScaling(ScalingPolicy other) {
         return new StreamConfiguration(other, retention, tags, timestampPatience, rolloverBytes);
     }
 
+    /** Returns a copy with the given retention policy. */
     public StreamConfiguration withRetention(RetentionPolicy other) {
         return new StreamConfiguration(scaling, other, tags, timestampPatience, rolloverBytes);
     }
 
+    /** Returns a copy with the given timeout, after which idle writers no longer delay watermarks. */
     public StreamConfiguration withTimestampPatience(Duration other) {
         return new StreamConfiguration(scaling, retention, tags, other, rolloverBytes);
     }
 
-    /** Replaces all tags. */
+    /**
+     * Returns a copy with the given tags instead of the current ones.
+     *
+     * @throws IllegalArgumentException if the tags contain duplicates
+     */
     public StreamConfiguration withTags(String... others) {
         return new StreamConfiguration(
                 scaling, retention, new TreeSet<>(Set.of(others)), timestampPatience, rolloverBytes);

@@ -8,21 +8,22 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A position in a whole stream: an offset in each segment of a set that covers the key space.
+ * A position in a stream, given as offsets in a set of segments that covers the key space.
  *
- * @param offsets by segment id, in bytes; {@link #END_OF_SEGMENT} for a segment that lies entirely before the cut
+ * @param offsets byte offsets keyed by segment ID; {@link #END_OF_SEGMENT} for a segment that is entirely before the
+ *     cut
  */
 public record StreamCut(StreamName stream, SortedMap<Long, Long> offsets) {
-    /** Stands for the end of a sealed segment. */
+    /** The offset that denotes the end of a sealed segment. */
     public static final long END_OF_SEGMENT = -1;
 
-    /** @throws IllegalArgumentException if there is no offset, or one below -1 */
+    /** @throws IllegalArgumentException if {@code offsets} is empty or contains a value less than -1 */
     public StreamCut {
         if (offsets.isEmpty()) {
-            throw new IllegalArgumentException("a stream cut needs an offset");
+            throw new IllegalArgumentException("stream cut must have at least one offset");
         }
         if (Collections.min(offsets.values()) < END_OF_SEGMENT) {
-            throw new IllegalArgumentException("offsets must not be below -1: " + offsets);
+            throw new IllegalArgumentException("stream cut offsets must be at least -1, got " + offsets);
         }
         offsets = Collections.unmodifiableSortedMap(new TreeMap<>(offsets));
     }
@@ -31,29 +32,29 @@ public record StreamCut(StreamName stream, SortedMap<Long, Long> offsets) {
         this(stream, new TreeMap<>(offsets));
     }
 
-    /** The cut in the binary format that all clients share. */
+    /** Serializes this cut in the Pravega-compatible binary format. */
     public byte[] toBytes() {
         return CutFormat.toBytes(this);
     }
 
     /**
-     * Parses the bytes that {@link #toBytes} returns, whichever client wrote them.
+     * Deserializes a cut written by {@link #toBytes} or by the Pravega client.
      *
-     * @throws IllegalArgumentException if the bytes are not a stream cut, or are the unbounded cut, which is empty
+     * @throws IllegalArgumentException if the bytes are not a valid stream cut or represent the empty, unbounded cut
      */
     public static StreamCut fromBytes(byte[] bytes) {
         return CutFormat.fromBytes(bytes);
     }
 
-    /** The cut in the text format that all clients share. */
+    /** Returns this cut in the Pravega-compatible text format. */
     public String toText() {
         return CutFormat.toText(this);
     }
 
     /**
-     * Parses the text that {@link #toText} returns, whichever client wrote it.
+     * Parses a cut written by {@link #toText} or by the Pravega client.
      *
-     * @throws IllegalArgumentException if the text is not a stream cut, or is the unbounded cut, {@code UNBOUNDED}
+     * @throws IllegalArgumentException if the text is not a valid stream cut or is {@code UNBOUNDED}
      */
     public static StreamCut parse(String text) {
         return CutFormat.parse(text);

@@ -6,23 +6,29 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a reader group has not read of one of its streams.
+ * A reader group's lag on one stream.
  *
- * @param unread what is left to read, up to the present end of the stream or to where the group ends; by segment
- * @param deleted what was deleted before the group had read it
- * @param oldest when the server got the oldest event that is left to read, as {@link EventReader#oldest} says it; empty if
- *     there is none, or if the server is not Headrace
+ * @param unread the unread range of each segment, up to the current tail or the group's end cut
+ * @param deleted the kind of data, if any, that was deleted before the group read it
+ * @param oldest the time at which the server received the oldest unread event (see {@link EventReader#oldest}); empty
+ *     if there are no unread events or the server is not Headrace
  */
 public record StreamLag(List<SegmentRange> unread, Deleted deleted, Optional<Instant> oldest) {
 
-    /** What a group has missed, because it was deleted. */
+    /** The kind of data that was deleted before the group read it. */
     public enum Deleted {
         NOTHING,
-        /** Events, by retention or by hand. The next reader fails once, and others go on at the oldest event that is left. */
+        /**
+         * Events were truncated, by retention or manually. The next reader fails once, and subsequent readers resume
+         * from the oldest retained event.
+         */
         EVENTS,
-        /** The stream. Readers of this client go on without it; a reset can drop it from the group. */
+        /**
+         * The stream was deleted. Headrace client readers continue without it, and a reset can remove it from the
+         * group.
+         */
         STREAM,
-        /** A former stream of that name. All of the present one is unread. */
+        /** The stream was deleted and recreated. The new stream is entirely unread. */
         FORMER_STREAM
     }
 
@@ -30,7 +36,7 @@ public record StreamLag(List<SegmentRange> unread, Deleted deleted, Optional<Ins
         unread = List.copyOf(unread);
     }
 
-    /** How much is left to read, in bytes. */
+    /** Returns the total number of unread bytes. */
     public long bytes() {
         return unread.stream().mapToLong(SegmentRange::length).sum();
     }

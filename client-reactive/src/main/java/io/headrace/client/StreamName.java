@@ -5,15 +5,15 @@ import io.headrace.client.internal.Errors;
 import io.headrace.codecs.name.Names;
 
 /**
- * Names a stream.
+ * The qualified name of a stream.
  *
- * @param scope the name space that it is in
- * @param name unique in the scope; letters, digits, dots and hyphens, at most {@value Names#MAX_USER_NAME} characters.
- *     Names with a leading underscore are the system's own.
+ * @param scope the scope (namespace) that contains the stream
+ * @param name the stream name, unique within the scope: up to {@value Names#MAX_USER_NAME} letters, digits, dots and
+ *     hyphens. A leading underscore is reserved for internal streams.
  */
 public record StreamName(String scope, String name) {
 
-    /** @throws IllegalArgumentException if one of the names is invalid */
+    /** @throws IllegalArgumentException if the scope or stream name is invalid */
     public StreamName {
         if (!Names.isScopeName(scope)) {
             throw new IllegalArgumentException(Errors.badName(scope, "scope"));
@@ -26,17 +26,18 @@ public record StreamName(String scope, String name) {
     /**
      * Parses {@code scope/stream}.
      *
-     * @throws IllegalArgumentException if it is not of that form
+     * @throws IllegalArgumentException if the name is malformed
      */
     public static StreamName of(String scopedName) {
         int slash = scopedName.indexOf('/');
         if (slash < 0) {
-            throw new IllegalArgumentException("\"" + scopedName + "\" is not of the form scope/stream");
+            throw new IllegalArgumentException(
+                    "stream name must have the form scope/stream, got \"" + scopedName + "\"");
         }
         return new StreamName(scopedName.substring(0, slash), scopedName.substring(slash + 1));
     }
 
-    /** {@code scope/stream}. */
+    /** Returns {@code scope/stream}. */
     @Override
     public String toString() {
         return scope + '/' + name;

@@ -2,10 +2,10 @@
 package io.headrace.client;
 
 /**
- * A segment of a stream, and the part of the key space [0, 1) that it holds.
+ * A stream segment and its range within the key space [0, 1).
  *
- * @param id the epoch in which the segment was made (upper 32 bits) and its number (lower 32 bits)
- * @param low where its part begins
- * @param high where its part ends
+ * @param id the segment's creation epoch (upper 32 bits) and number (lower 32 bits)
+ * @param low the lower bound of the key range
+ * @param high the upper bound of the key range
  */
 public record StreamSegment(long id, double low, double high) {}

@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The transactions of a stream, whoever has begun them. For programs that commit what others have written, possibly long after
- * that: see {@link Transaction#prepare}. May be used by any thread.
+ * Manages a stream's transactions, regardless of which client started them. Intended for coordinators that commit data
+ * written by other processes, possibly much later; see {@link Transaction#prepare}. Thread-safe.
  *
- * <p>Only servers of Headrace can do this. Others fail each call but {@link #abort} with a {@link RejectedException} that has an
- * {@link UnsupportedOperationException} as its cause.
+ * <p>Requires a Headrace server. On other servers, every operation except {@link #abort} fails with a
+ * {@link RejectedException} caused by an {@link UnsupportedOperationException}.
  */
 public final class StreamTransactions {
     private final Resources resources;
@@ -30,32 +30,37 @@ public final class StreamTransactions {
     }
 
     /**
-     * Commits prepared transactions together: all or none. Emits true when it is certain that their events will be seen, also if
-     * the same call has had this effect before. Emits false, and commits nothing, if this owner has committed others under this
-     * number, or the same ones so long ago that the server has forgotten their outcome, which it remembers for a day at most.
+     * Commits prepared transactions atomically. Emits true once their events are guaranteed to become visible,
+     * including when an identical call has already committed them. Emits false and commits nothing if the owner has
+     * used this commit number for other transactions, or for the same transactions whose outcome has since expired. The
+     * server retains outcomes for up to one day.
      *
-     * <p>Fails with {@link ConflictException} if a transaction was aborted, is not known, or was not prepared by this owner with
-     * this number; the message names it. Then none is committed. Those that are left can be found with {@link #open}.
+     * <p>Fails with {@link ConflictException}, committing nothing, if any transaction is aborted, unknown, or not
+     * prepared with this owner and number. The message identifies that transaction. Use {@link #open} to list the
+     * remaining ones.
      *
-     * <p>An owner may use its numbers in any order. The stream remembers them for a year after the owner's latest commit, unless
-     * more than 10,000 owners have committed since. If an owner leaves out numbers in more than 64 places, the lowest of these count as committed.
+     * <p>An owner may use commit numbers in any order. The stream retains them for one year after the owner's last
+     * commit, unless more than 10,000 other owners commit in that time. If an owner's numbers have more than 64 gaps,
+     * the lowest gaps are treated as committed.
      *
-     * @param transactions at most 10,000, in the order in which their events are to be seen; if there are none, only the number is
-     *     noted
+     * @param transactions up to 10,000 transaction IDs, in the order in which their events should appear; if empty,
+     *     only the commit number is recorded
+     * @param owner the owner passed to {@link Transaction#prepare}
+     * @param number the commit number passed to {@link Transaction#prepare}
      */
     public Single<Boolean> commitAll(Collection<UUID> transactions, String owner, long number) {
         List<UUID> ids = List.copyOf(transactions);
         return resources.loop().single(() -> calls.commitAll(stream, ids, owner, number));
     }
 
-    /** All transactions that have not ended, the oldest first; none if there is no such stream. */
+    /** Lists all incomplete transactions, oldest first. Completes empty if the stream does not exist. */
     public Flowable<OpenTransaction> open() {
         return Page.all(resources.loop(), 0L, after -> calls.open(stream, after));
     }
 
     /**
-     * Aborts a transaction: its events will never be seen. Fails with {@link ConflictException} if it was committed, or is not
-     * known.
+     * Aborts a transaction and discards its events. Fails with {@link ConflictException} if the transaction is
+     * committed or unknown.
      */
     public Completable abort(UUID transaction) {
         return resources.loop().completable(() -> calls.abort(stream, transaction));

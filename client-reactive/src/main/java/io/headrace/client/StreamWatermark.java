@@ -5,12 +5,12 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * What writers have told of the time at a place in a stream, by {@link EventWriter#noteTime}.
+ * Event-time bounds at a stream position, derived from the timestamps passed to {@link EventWriter#noteTime}.
  *
- * @param cut the place
- * @param segments those of the cut
- * @param lower no event behind the place is older
- * @param upper no event before the place is newer
+ * @param cut the position
+ * @param segments the segments in the cut
+ * @param lower the lower time bound for events after the cut
+ * @param upper the upper time bound for events before the cut
  */
 public record StreamWatermark(StreamCut cut, List<StreamSegment> segments, Instant lower, Instant upper) {
     public StreamWatermark {

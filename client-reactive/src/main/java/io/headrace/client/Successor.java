@@ -4,9 +4,9 @@ package io.headrace.client;
 import java.util.List;
 
 /**
- * A segment that takes over from others.
+ * A segment that replaces one or more segments after scaling.
  *
- * @param predecessors ids of all segments that it takes over from
+ * @param predecessors the IDs of all segments that it replaces
  */
 public record Successor(StreamSegment segment, List<Long> predecessors) {
     public Successor {

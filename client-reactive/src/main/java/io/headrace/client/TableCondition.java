@@ -1,20 +1,20 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-/** A condition for changing a key. */
+/** A precondition for updating or removing a table entry. */
 public sealed interface TableCondition {
 
-    /** No condition. */
+    /** Returns a condition that is always met. */
     static TableCondition none() {
         return new None();
     }
 
-    /** The key has no entry. */
+    /** Returns a condition that requires the key to be absent. */
     static TableCondition absent() {
         return new Absent();
     }
 
-    /** The key has this version. */
+    /** Returns a condition that requires the key to have the given version. */
     static TableCondition version(TableVersion version) {
         return new Is(version);
     }

@@ -5,9 +5,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The key of an entry, as bytes. Both parts have the lengths that the table's configuration prescribes.
+ * A serialized table key. Both parts must have the lengths specified in the {@link TableConfiguration}.
  *
- * @param primary determines the partition; entries with the same primary key can be changed together
+ * @param primary determines the partition; entries with the same primary key can be updated atomically
  * @param secondary distinguishes entries with the same primary key; empty if the table has no secondary keys
  */
 public record TableKey(ByteBuffer primary, ByteBuffer secondary) {
@@ -18,21 +18,22 @@ public record TableKey(ByteBuffer primary, ByteBuffer secondary) {
         secondary = secondary.asReadOnlyBuffer();
     }
 
-    /** A key without a secondary part. */
+    /** Creates a key without a secondary part. The array is not copied. */
     public static TableKey of(byte[] primary) {
         return new TableKey(ByteBuffer.wrap(primary), NONE);
     }
 
+    /** Creates a key with a primary and a secondary part. The arrays are not copied. */
     public static TableKey of(byte[] primary, byte[] secondary) {
         return new TableKey(ByteBuffer.wrap(primary), ByteBuffer.wrap(secondary));
     }
 
-    /** A key whose parts are the two texts as UTF-8. */
+    /** Creates a key from two strings, encoded as UTF-8. */
     public static TableKey of(String primary, String secondary) {
         return of(primary.getBytes(StandardCharsets.UTF_8), secondary.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** A key without a secondary part: the text as UTF-8. */
+    /** Creates a key without a secondary part from a string, encoded as UTF-8. */
     public static TableKey of(String primary) {
         return of(primary.getBytes(StandardCharsets.UTF_8));
     }

@@ -4,27 +4,29 @@ package io.headrace.client;
 import java.util.function.Function;
 
 /**
- * Turns the keys of a table into bytes and back. Every key must have the lengths that the table's configuration
- * prescribes. May be called by several threads at once.
+ * Converts table keys to and from bytes. Serialized keys must have the lengths specified in the
+ * {@link TableConfiguration}. Implementations are called on event loops, so they must be thread-safe and must not
+ * block.
  */
 public interface TableKeySerializer<K> {
 
-    /** The bytes of a key, which must not change afterwards. */
+    /** Serializes a key. The returned bytes must not be modified afterwards. */
     TableKey serialize(K key);
 
-    /** Reads a key from its bytes. */
+    /** Deserializes a key. */
     K deserialize(TableKey bytes);
 
-    /** Keys that are bytes already. */
+    /** Returns the identity serializer, for keys that are already serialized. */
     static TableKeySerializer<TableKey> bytes() {
         return of(Function.identity(), Function.identity());
     }
 
-    /** Keys without a secondary part, in the format of a serializer. */
+    /** Adapts a {@link Serializer} for keys without a secondary part. */
     static <K> TableKeySerializer<K> of(Serializer<K> serializer) {
         return of(key -> TableKey.of(serializer.serialize(key)), bytes -> serializer.deserialize(bytes.primary()));
     }
 
+    /** Creates a key serializer from a pair of conversion functions. */
     static <K> TableKeySerializer<K> of(Function<K, TableKey> serialize, Function<TableKey, K> deserialize) {
         return new TableKeySerializer<>() {
             @Override

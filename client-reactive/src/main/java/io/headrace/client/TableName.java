@@ -5,15 +5,15 @@ import io.headrace.client.internal.Errors;
 import io.headrace.codecs.name.Names;
 
 /**
- * Names a key-value table.
+ * The qualified name of a key-value table.
  *
- * @param scope the name space that it is in
- * @param name unique among the tables of the scope; letters, digits, dots and hyphens, at most {@value
- *     Names#MAX_USER_NAME} characters
+ * @param scope the scope (namespace) that contains the table
+ * @param name the table name, unique among the scope's tables: up to {@value Names#MAX_USER_NAME} letters, digits, dots
+ *     and hyphens
  */
 public record TableName(String scope, String name) {
 
-    /** @throws IllegalArgumentException if one of the names is invalid */
+    /** @throws IllegalArgumentException if the scope or table name is invalid */
     public TableName {
         if (!Names.isScopeName(scope)) {
             throw new IllegalArgumentException(Errors.badName(scope, "scope"));
@@ -26,17 +26,17 @@ public record TableName(String scope, String name) {
     /**
      * Parses {@code scope/table}.
      *
-     * @throws IllegalArgumentException if it is not of that form
+     * @throws IllegalArgumentException if the name is malformed
      */
     public static TableName of(String scopedName) {
         int slash = scopedName.indexOf('/');
         if (slash < 0) {
-            throw new IllegalArgumentException("\"" + scopedName + "\" is not of the form scope/table");
+            throw new IllegalArgumentException("table name must have the form scope/table, got \"" + scopedName + "\"");
         }
         return new TableName(scopedName.substring(0, slash), scopedName.substring(slash + 1));
     }
 
-    /** {@code scope/table}. */
+    /** Returns {@code scope/table}. */
     @Override
     public String toString() {
         return scope + '/' + name;

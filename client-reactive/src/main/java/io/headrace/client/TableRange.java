@@ -4,32 +4,32 @@ package io.headrace.client;
 import java.nio.ByteBuffer;
 
 /**
- * A range of a table's keys, which includes both of its bounds. Keys are compared as unsigned bytes. A bound may be
- * shorter than the keys, and then includes all keys that begin with it.
+ * An inclusive range of table keys. Keys are compared as unsigned bytes. A bound that is shorter than the key length
+ * matches all keys with that prefix.
  */
 public sealed interface TableRange {
 
-    /** All keys. */
+    /** Selects all keys. */
     static TableRange all() {
         return between(new byte[0], new byte[0]);
     }
 
-    /** Keys whose primary part lies between two bounds. */
+    /** Selects keys whose primary part is between the given bounds, inclusive. */
     static TableRange between(byte[] fromPrimary, byte[] toPrimary) {
         return new Primaries(read(fromPrimary), read(toPrimary));
     }
 
-    /** Keys whose primary part begins with these bytes. */
+    /** Selects keys whose primary part starts with the given prefix. */
     static TableRange prefix(byte[] primary) {
         return between(primary, primary);
     }
 
-    /** All keys with one primary part. */
+    /** Selects all keys with the given primary part. */
     static TableRange of(byte[] primary) {
         return of(primary, new byte[0], new byte[0]);
     }
 
-    /** Keys with one primary part whose secondary part lies between two bounds. */
+    /** Selects keys with the given primary part whose secondary part is between the given bounds, inclusive. */
     static TableRange of(byte[] primary, byte[] fromSecondary, byte[] toSecondary) {
         return new Secondaries(read(primary), read(fromSecondary), read(toSecondary));
     }

@@ -2,30 +2,31 @@
 package io.headrace.client;
 
 /**
- * The version of an entry, which changes with every change of the entry.
+ * The version of a table entry, which changes on every update.
  *
- * @param segmentId id of the table's segment that has the key
- * @param offset 0 or more, and different for each change in a segment
+ * @param segmentId the ID of the table segment that contains the key
+ * @param offset a non-negative value that is unique to each update within the segment
  */
 public record TableVersion(long segmentId, long offset) {
 
-    /** @throws IllegalArgumentException if a number is negative */
+    /** @throws IllegalArgumentException if the segment ID or offset is negative */
     public TableVersion {
         if (segmentId < 0 || offset < 0) {
-            throw new IllegalArgumentException("no version: " + segmentId + ':' + offset);
+            throw new IllegalArgumentException(
+                    "version components must not be negative, got " + segmentId + ':' + offset);
         }
     }
 
-    /** The text format that all clients share: {@code segment:offset}. */
+    /** Returns the Pravega-compatible text format, {@code segment:offset}. */
     @Override
     public String toString() {
         return segmentId + ":" + offset;
     }
 
     /**
-     * Parses the text that {@link #toString} returns.
+     * Parses the format produced by {@link #toString}.
      *
-     * @throws IllegalArgumentException if the text is not a version
+     * @throws IllegalArgumentException if the text is not a valid version
      */
     public static TableVersion parse(String text) {
         int colon = text.indexOf(':');
@@ -33,7 +34,7 @@ public record TableVersion(long segmentId, long offset) {
             return new TableVersion(
                     Long.parseLong(text.substring(0, Math.max(0, colon))), Long.parseLong(text.substring(colon + 1)));
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("\"" + text + "\" is not a version: use one as it was printed", e);
+            throw new IllegalArgumentException("version must have the form segment:offset, got \"" + text + "\"", e);
         }
     }
 }

@@ -5,10 +5,11 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * The period of time in which a place in a stream lies, going by the times that writers have noted.
+ * The event-time bounds of a stream position, based on the timestamps passed to {@link EventWriter#noteTime}.
  *
- * @param lower events after this place are not older, if writers keep their promise; empty near the start of the
- *     stream, or if no writer notes time
- * @param upper events before this place are not newer; empty near the end of the stream, or if no writer notes time
+ * @param lower the lower bound for events after the position, provided that writers report correct timestamps; empty
+ *     near the head of the stream or if no writer reports timestamps
+ * @param upper the upper bound for events before the position; empty near the tail of the stream or if no writer
+ *     reports timestamps
  */
 public record TimeWindow(Optional<Instant> lower, Optional<Instant> upper) {}

@@ -14,21 +14,21 @@ import java.util.function.Function;
 import org.reactivestreams.Publisher;
 
 /**
- * A set of events that readers see as a whole or not at all. Nobody sees them before the commit. Then they appear in
- * each segment as one contiguous block, in the order in which they were written. This object renews the lease of the
- * open transaction; if the program ends, the transaction is aborted when its lease expires.
+ * A set of events that is written atomically. The events are invisible until the commit, and then appear in each
+ * segment as one contiguous block, in write order. This object renews the lease while the transaction is open; if the
+ * process exits, the transaction is aborted when the lease expires.
  *
- * <p>Takes events of up to 8 MiB. May be used by any thread.
+ * <p>Events are limited to 8 MiB; larger writes fail with {@link IllegalArgumentException}. Thread-safe.
  */
 public final class Transaction<T> {
 
-    /** How far a transaction has come. */
+    /** The lifecycle state of a transaction. */
     public enum Status {
         OPEN,
         /** The decision to commit is final, but readers may not see the events yet. */
         COMMITTING,
         COMMITTED,
-        /** The decision to abort is final: the events will never be seen. */
+        /** The decision to abort is final, and the events will never become visible. */
         ABORTING,
         ABORTED
     }
@@ -41,78 +41,89 @@ public final class Transaction<T> {
         this.serializer = serializer;
     }
 
-    /** Identifies the transaction in its stream; see {@link EventWriter#resume}. */
+    /** Returns the transaction ID, which is unique within the stream; see {@link EventWriter#resume}. */
     public UUID id() {
         return writer.id();
     }
 
-    /** Adds an event. Emits it when it is durable as a part of the transaction. */
+    /**
+     * Adds an event, using the transaction ID as the routing key. Emits the event once it is durably stored in the
+     * transaction.
+     */
     public Single<T> write(T event) {
         return write(id().toString(), event);
     }
 
-    /** Adds an event after all others of this transaction with the same routing key. */
+    /**
+     * Adds an event after this transaction's previous events with the same routing key. Emits the event once it is
+     * durably stored in the transaction. Fails with {@link ConflictException} if the transaction was aborted.
+     */
     public Single<T> write(String routingKey, T event) {
         return SingleWrite.of(writer.events(), routingKey, event, bounded());
     }
 
     /**
-     * Adds a flow of events, with back-pressure. Completes when all are durable as parts of the transaction. The flow
-     * must not block an event loop, see {@link EventWriter#writeAll}.
+     * Adds all events from a publisher, with backpressure. Completes when they are durably stored in the transaction.
+     * The publisher must not block the event loop; see {@link EventWriter#writeAll}.
      */
     public Completable writeAll(Publisher<? extends T> events, Function<? super T, String> routingKey) {
         return FlowWrite.of(events, routingKey, bounded(), writer.events());
     }
 
     /**
-     * Commits the transaction once all its events are durable. Completes when it is certain that they will be seen,
-     * which is a moment later. If an event was lost, this fails and leaves the transaction open. If the transaction was
-     * aborted before, it fails with {@link ConflictException}.
+     * Commits the transaction once all its events are durable. Completes when the commit is guaranteed; the events
+     * become visible shortly afterwards. Fails and leaves the transaction open if an event was lost. Fails with
+     * {@link ConflictException} if the transaction was aborted.
      */
     public Completable commit() {
         return writer.commit(null);
     }
 
-    /** Commits, and notes the time as {@link EventWriter#noteTime} does. */
+    /**
+     * Commits the transaction and reports a writer timestamp; see {@link #commit()} and {@link EventWriter#noteTime}.
+     */
     public Completable commit(Instant time) {
         return writer.commit(time.toEpochMilli());
     }
 
     /**
-     * Prepares the transaction for a later commit, once all its events are durable. This object takes no more events then. The
-     * transaction does not expire any more: it stays until somebody commits or aborts it, also if that takes months. Completes
-     * when this is durable. If an event was lost, this fails and leaves the transaction open.
+     * Prepares the transaction for a later commit, once all its events are durable. This object then rejects further
+     * events, and the transaction no longer expires: it is retained indefinitely until committed or aborted. Completes
+     * when the prepared state is durable. Fails and leaves the transaction open if an event was lost.
      *
-     * <p>The owner commits it with {@link StreamTransactions#commitAll}, together with all others that it has prepared for the
-     * same number. {@link #commit} and {@link #abort} end a prepared transaction, too. A stream with prepared transactions cannot
-     * be sealed.
+     * <p>The owner uses {@link StreamTransactions#commitAll} to commit all transactions prepared with the same number.
+     * {@link #commit} and {@link #abort} also work on a prepared transaction. A stream with prepared transactions
+     * cannot be sealed.
      *
-     * <p>Fails with {@link ConflictException} if the transaction has ended, or is prepared for something else. Fails with a {@link
-     * RejectedException} that has an {@link UnsupportedOperationException} as its cause if the server cannot do this, as only
-     * servers of Headrace can. Then the lease goes on being renewed.
+     * <p>Fails with {@link ConflictException} if the transaction has completed or is already prepared with a different
+     * owner or number. Requires a Headrace server; otherwise this fails with a {@link RejectedException} caused by an
+     * {@link UnsupportedOperationException}, and lease renewal continues.
      *
-     * @param owner a name of 1 to 256 characters, such as that of a job; not to be used by anybody else in this stream
-     * @param number of the commit, such as that of a checkpoint
+     * @param owner an identifier of 1 to 256 characters, such as a job name; must be unique within the stream
+     * @param number the commit number, such as a checkpoint ID
      */
     public Completable prepare(String owner, long number) {
         return writer.prepare(owner, number, null);
     }
 
-    /** Prepares, and lets {@link StreamTransactions#commitAll} note the time as {@link EventWriter#noteTime} does. */
+    /**
+     * Prepares the transaction with a writer timestamp, which {@link StreamTransactions#commitAll} reports on commit.
+     * See {@link #prepare(String, long)} and {@link EventWriter#noteTime}.
+     */
     public Completable prepare(String owner, long number, Instant time) {
         return writer.prepare(owner, number, time.toEpochMilli());
     }
 
     /**
-     * Aborts the transaction: its events will never be seen. Fails with {@link ConflictException} if it was committed.
+     * Aborts the transaction and discards its events. Fails with {@link ConflictException} if it is already committed.
      */
     public Completable abort() {
         return writer.abort();
     }
 
     /**
-     * Leaves the transaction to whoever resumes it. This object takes no more events and no longer renews the lease, so
-     * the transaction is aborted when the lease expires.
+     * Releases the transaction so that another writer can resume it. This object rejects further events and stops
+     * renewing the lease. Unless resumed, the transaction is aborted when the lease expires.
      */
     public Completable release() {
         return writer.release();
@@ -124,8 +135,8 @@ public final class Transaction<T> {
     }
 
     /**
-     * The current status. Fails with {@link NotFoundException} if the transaction ended so long ago that the server has
-     * forgotten it.
+     * Emits the current status. Fails with {@link NotFoundException} if the transaction has completed and the server no
+     * longer retains its outcome.
      */
     public Single<Status> status() {
         return writer.status();
@@ -137,8 +148,8 @@ public final class Transaction<T> {
             public byte[] serialize(T event) {
                 byte[] bytes = serializer.serialize(event);
                 if (bytes.length > EventFrames.MAX_EVENT) {
-                    throw new IllegalArgumentException(
-                            "an event of " + bytes.length + " bytes is too large for a transaction");
+                    throw new IllegalArgumentException("event size in a transaction must be at most "
+                            + EventFrames.MAX_EVENT + " bytes, got " + bytes.length);
                 }
                 return bytes;
             }

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-/** The data has been deleted. */
+/** Indicates that the requested data has been truncated or deleted. */
 public final class TruncatedException extends HeadraceException {
     private static final long serialVersionUID = 1L;
 
@@ -12,7 +12,7 @@ public final class TruncatedException extends HeadraceException {
         this.startOffset = startOffset;
     }
 
-    /** The first offset that is left in the segment, in bytes; -1 if nothing is left. */
+    /** Returns the offset of the first retained byte in the segment, or -1 if no data remains. */
     public long startOffset() {
         return startOffset;
     }

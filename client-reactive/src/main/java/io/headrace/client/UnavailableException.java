@@ -3,7 +3,7 @@ package io.headrace.client;
 
 import org.jspecify.annotations.Nullable;
 
-/** No server completed the call before the deadline. It may have taken effect nevertheless. */
+/** Indicates that no server completed the operation before the deadline. The operation may still have taken effect. */
 public final class UnavailableException extends HeadraceException {
     private static final long serialVersionUID = 1L;
 

@@ -7,55 +7,63 @@ import java.time.Duration;
 import java.util.UUID;
 
 /**
- * Settings of an {@link EventWriter}.
+ * Immutable options for an {@link EventWriter}, {@link NumberedWriter} or {@link ByteStreamWriter}.
  *
- * @param name identifies the writer to the server when it notes time; letters, digits, dots and hyphens
- * @param maxBytesInFlight bound on bytes that are accepted and not yet durable. Single writes beyond it fail with
- *     {@link OverloadedException}, but one event is always accepted. Each flow may use the whole bound, whatever else
- *     is written, and may exceed it by up to 64 events when they become larger.
- * @param deadline how long an event may take to become durable. If one takes longer, the whole writer fails, because
- *     later events must not overtake it.
- * @param lease how long a transaction outlives the program that began it: 10 s to 30 days. Servers refuse what is
- *     above their own limit, which is 10 min unless they were told otherwise
+ * @param name identifies the writer in {@link EventWriter#noteTime}; may contain letters, digits, dots and hyphens
+ * @param maxBytesInFlight the limit on bytes that are accepted but not yet durable, at least 1. Single writes that
+ *     exceed it fail with {@link OverloadedException}, although one event is always allowed in flight. Each
+ *     {@code writeAll} call may use the full limit independently of other writes, and may exceed it by up to 64 events
+ *     if event sizes increase.
+ * @param deadline the maximum time for an event to become durable, at least 1 ms. A timeout fails the entire writer, to
+ *     preserve ordering.
+ * @param lease how long a transaction stays open after the client stops renewing it, from 10 seconds to 30 days. The
+ *     server rejects leases above its own limit, which defaults to 10 minutes.
  */
 public record WriterOptions(String name, long maxBytesInFlight, Duration deadline, Duration lease) {
     private static final Duration MIN_LEASE = Duration.ofSeconds(10);
     private static final Duration MAX_LEASE = Duration.ofDays(30);
 
-    /** @throws IllegalArgumentException if a setting is out of bounds */
+    /** @throws IllegalArgumentException if the name is invalid or an option is out of range */
     public WriterOptions {
         if (!Names.isUserName(name)) {
             throw new IllegalArgumentException(Errors.badName(name, "writer"));
         }
         if (maxBytesInFlight < 1) {
-            throw new IllegalArgumentException("bytes in flight must be above 0, not " + maxBytesInFlight);
+            throw new IllegalArgumentException("maxBytesInFlight must be positive, got " + maxBytesInFlight);
         }
         if (deadline.toMillis() < 1) {
-            throw new IllegalArgumentException("a deadline of " + deadline + " is too short");
+            throw new IllegalArgumentException("deadline must be at least 1 ms, got " + deadline);
         }
         if (lease.compareTo(MIN_LEASE) < 0 || lease.compareTo(MAX_LEASE) > 0) {
-            throw new IllegalArgumentException("a lease must be " + MIN_LEASE.toSeconds() + " to "
-                    + MAX_LEASE.toSeconds() + " seconds, not " + lease.toSeconds());
+            throw new IllegalArgumentException("lease must be between " + MIN_LEASE.toSeconds() + " and "
+                    + MAX_LEASE.toSeconds() + " seconds, got " + lease.toSeconds());
         }
     }
 
-    /** A random name, 16 MiB in flight, a deadline of one minute, a lease of two. */
+    /**
+     * Returns the default options: a random name, a 16 MiB in-flight limit, a one-minute deadline and a two-minute
+     * lease.
+     */
     public static WriterOptions defaults() {
         return new WriterOptions(UUID.randomUUID().toString(), 16 << 20, Duration.ofMinutes(1), Duration.ofMinutes(2));
     }
 
+    /** Returns a copy with the given writer name, which may contain letters, digits, dots and hyphens. */
     public WriterOptions withName(String other) {
         return new WriterOptions(other, maxBytesInFlight, deadline, lease);
     }
 
+    /** Returns a copy with the given in-flight limit, which must be at least 1 byte. */
     public WriterOptions withMaxBytesInFlight(long bytes) {
         return new WriterOptions(name, bytes, deadline, lease);
     }
 
+    /** Returns a copy with the given write deadline, which must be at least 1 ms. */
     public WriterOptions withDeadline(Duration other) {
         return new WriterOptions(name, maxBytesInFlight, other, lease);
     }
 
+    /** Returns a copy with the given transaction lease, from 10 seconds to 30 days. */
     public WriterOptions withLease(Duration other) {
         return new WriterOptions(name, maxBytesInFlight, deadline, other);
     }

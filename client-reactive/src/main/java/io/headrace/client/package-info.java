@@ -1,14 +1,15 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The reactive client: streams of events as RxJava types, over the same two protocols that every other client speaks.
+ * The reactive client: an RxJava API for event streams, built on the same two protocols as the Pravega client.
  *
- * <p>One {@link io.headrace.client.HeadraceClient} owns a few event loops and no other threads. Every object made from
- * it is bound to one of these loops. Any thread may call any method. Nothing happens before a subscription. Results are
- * delivered on an event loop, which subscribers must not block: blocking work needs {@code observeOn} with another
- * scheduler.
+ * <p>A {@link io.headrace.client.HeadraceClient} owns a small number of event loops and no other threads. Every object
+ * it creates is bound to one of these loops. All methods may be called from any thread. Operations are lazy and start
+ * on subscription. Results are delivered on an event loop, so subscribers must not block; use {@code observeOn} to move
+ * blocking work to another scheduler.
  *
- * <p>Errors are {@link io.headrace.client.HeadraceException}s, which say whether a retry can succeed.
+ * <p>Failures are signalled as {@link io.headrace.client.HeadraceException}s, which indicate whether the operation is
+ * retryable.
  */
 @NullMarked
 package io.headrace.client;

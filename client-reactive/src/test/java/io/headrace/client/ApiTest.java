@@ -18,8 +18,8 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * What programs are compiled against stays: everything public that {@code api.txt} lists is there as it was. New things may
- * come; they are added to the list before a release, from {@code target/api.txt}, which this test writes.
+ * Checks backward compatibility: every public signature in {@code api.txt} must remain unchanged. Additions are
+ * allowed. Before a release, update the baseline from {@code target/api.txt}, which this test generates.
  */
 final class ApiTest {
     private static final Path PACKAGE = Path.of("io", "headrace", "client");
@@ -77,7 +77,7 @@ final class ApiTest {
         }
     }
 
-    /** Also of everything that it is in. */
+    /** Returns whether the type and all its enclosing types are public. */
     private static boolean isPublic(Class<?> type) {
         Class<?> outer = type.getDeclaringClass();
         return isPublic(type.getModifiers()) && (outer == null || isPublic(outer));

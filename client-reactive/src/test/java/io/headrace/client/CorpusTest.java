@@ -14,7 +14,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Everything that {@code Corpus} in {@code compatibility} got from the published client is read, and written as it is. */
+/** Round-trips the serialized samples that the {@code compatibility} module captured from the Pravega client. */
 final class CorpusTest {
     private static final Path FILE = Path.of("src", "test", "resources", "io", "headrace", "client", "published.tsv");
 

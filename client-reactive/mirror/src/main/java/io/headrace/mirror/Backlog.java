@@ -15,18 +15,18 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** What the source had of a stream and the target had not, when this was asked. */
+/** A snapshot of the byte ranges of a stream that have not yet been copied to the target. */
 public record Backlog(StreamName stream, List<Stretch> parts) {
     public Backlog {
         parts = List.copyOf(parts);
     }
 
-    /** In bytes. */
+    /** Returns the backlog size in bytes. */
     public long missing() {
         return parts.stream().mapToLong(Stretch::bytes).sum();
     }
 
-    /** Of a stream that the target may not have yet. On the loop. */
+    /** Computes the backlog of a stream, which need not exist on the target yet. Must be called on the event loop. */
     public static Future<Backlog> of(Source source, Target target, StreamName stream) {
         return target.epoch(stream)
                 .compose(epoch -> epoch.isPresent()
@@ -55,7 +55,7 @@ public record Backlog(StreamName stream, List<Stretch> parts) {
                         cause instanceof NotFoundException ? Future.succeededFuture(0L) : Future.failedFuture(cause));
     }
 
-    /** Of an epoch, and of all behind it. */
+    /** Collects the missing ranges in the given epoch and all later epochs. */
     private static Future<List<Stretch>> parts(Source source, StreamName stream, Epoch first, Map<Long, Long> lengths) {
         List<Stretch> parts = new ArrayList<>();
         Set<Long> seen = new HashSet<>();
@@ -86,7 +86,7 @@ public record Backlog(StreamName stream, List<Stretch> parts) {
         }
     }
 
-    /** How many bytes of it have arrived since. On the loop. */
+    /** Returns how many bytes of this backlog have since been copied. Must be called on the event loop. */
     public Future<Long> arrived(Target target) {
         long[] bytes = new long[1];
         return InParts.each(parts, part -> end(target, stream, part.segment()).map(end -> {

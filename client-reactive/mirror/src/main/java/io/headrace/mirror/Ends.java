@@ -20,19 +20,19 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** A source and a target with the event loop on which both are used. Its own methods are called by other threads, and wait. */
+/** Holds a mirror's source, target and event loop. Its methods block and must not be called on the event loop. */
 public final class Ends implements AutoCloseable {
     private static final long CLOSE_SECONDS = 10;
 
-    /** One of the ends. */
+    /** The location of a source or target. */
     public sealed interface Place {
         /** A running server or cluster. */
         record Server(ClientOptions options) implements Place {}
 
         /**
-         * An archive.
+         * An archive in long-term storage.
          *
-         * @param address see {@link ChunkStorages}
+         * @param address the storage URI; see {@link ChunkStorages}
          */
         record Archive(URI address) implements Place {}
     }
@@ -58,16 +58,16 @@ public final class Ends implements AutoCloseable {
     }
 
     /**
-     * Opens both ends. Servers are not asked before the first question.
+     * Opens both endpoints. Servers are not contacted until the first request.
      *
-     * @param mirror by which the target knows its mirror again
-     * @throws HeadraceException if an archive cannot be used
+     * @param mirror the ID that identifies this mirror to the target
+     * @throws HeadraceException if an archive cannot be opened
      */
     public static Ends open(Place from, Place to, UUID mirror) {
         return new Ends(from, to, mirror);
     }
 
-    /** The id of the mirror that copies from an address: always the same. */
+    /** Derives a deterministic mirror ID from the source address. */
     public static UUID mirrorOf(String address) {
         return UUID.nameUUIDFromBytes(("headrace mirror of " + address).getBytes(StandardCharsets.UTF_8));
     }
@@ -95,15 +95,15 @@ public final class Ends implements AutoCloseable {
     }
 
     /**
-     * Asks something on the loop, and waits for the answer.
+     * Runs an operation on the event loop and blocks until its result is available.
      *
-     * @throws HeadraceException if that fails
+     * @throws HeadraceException if the operation fails
      */
     public <T> T await(Supplier<Future<T>> question) {
         return loop().single(question).blockingGet();
     }
 
-    /** The same for something that has no answer but that it is done. */
+    /** Runs a task on the event loop and blocks until it completes. */
     public void awaitDone(Supplier<Future<Void>> task) {
         loop().completable(task).blockingAwait();
     }
@@ -116,7 +116,7 @@ public final class Ends implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (Exception e) {
-            // Its threads end with the program.
+            // The event loop threads terminate when the process exits.
         }
     }
 }

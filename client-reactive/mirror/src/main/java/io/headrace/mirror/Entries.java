@@ -5,9 +5,9 @@ import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.vertx.core.Future;
 import java.util.List;
 
-/** The entries of a table's segment, in the order of their keys. */
+/** Reads the entries of a table segment in key order. */
 @FunctionalInterface
 public interface Entries {
-    /** The next ones from a key on; none at the end. The empty key is before all others. */
+    /** Returns the page of entries starting at a key, or an empty list at the end. The empty key sorts first. */
     Future<List<TableEntry>> from(byte[] key);
 }

@@ -16,13 +16,14 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The epochs of a stream. Controllers are not asked for them by number: some answer with ids that the segments do not have. But
- * they know the successors of each segment, and all of these were made in the epoch that sealed it.
+ * Reconstructs a stream's epochs from segment successors. Epochs are not fetched by number because some controllers
+ * return incorrect segment IDs for that request. Instead, this class relies on all successors of a segment being
+ * created in the epoch that sealed it.
  */
 final class EpochHistory {
     private EpochHistory() {}
 
-    /** The segments of an epoch that are not in the next one. */
+    /** Returns the segments of an epoch that are not part of the next epoch. */
     static List<StreamSegment> replaced(Epoch epoch, Epoch next) {
         return epoch.segments().stream()
                 .filter(segment -> !next.segments().contains(segment))
@@ -30,9 +31,9 @@ final class EpochHistory {
     }
 
     /**
-     * The epoch behind another one; empty if there is none yet.
+     * Returns the epoch after the given one, or empty if it does not exist yet.
      *
-     * @param successors of all segments of the epoch
+     * @param successors the successors of every segment in the epoch
      */
     static Optional<Epoch> after(Epoch epoch, Map<Long, List<Successor>> successors) {
         Map<Long, StreamSegment> segments = new LinkedHashMap<>();
@@ -59,7 +60,7 @@ final class EpochHistory {
         return Optional.of(new Epoch(number, epoch.createdMillis(), ordered));
     }
 
-    /** The same with the time at which the epoch began, as far as the source knows it. */
+    /** Returns the epoch with its creation time, if the source provides one. */
     static Future<Epoch> dated(Source source, StreamName stream, Epoch epoch) {
         return epoch.segments().stream()
                 .map(StreamSegment::id)
@@ -70,7 +71,7 @@ final class EpochHistory {
                 .map(millis -> new Epoch(epoch.number(), Math.max(epoch.createdMillis(), millis), epoch.segments()));
     }
 
-    /** Successors of all segments of an epoch. */
+    /** Fetches the successors of every segment in an epoch. */
     static Future<Map<Long, List<Successor>>> successors(Source source, StreamName stream, Epoch epoch) {
         Map<Long, List<Successor>> all = new TreeMap<>();
         return Future.all(epoch.segments().stream()
@@ -80,7 +81,7 @@ final class EpochHistory {
                 .map(all);
     }
 
-    /** All epochs from the first one up to the oldest with data. */
+    /** Returns all epochs up to and including the oldest one that still has data. */
     static Future<List<Epoch>> untilData(Source source, StreamName stream) {
         return source.firstSegments(stream).compose(first -> source.head(stream)
                 .compose(head -> dated(source, stream, new Epoch(0, 0, first)).compose(epoch -> {
@@ -90,7 +91,9 @@ final class EpochHistory {
                 })));
     }
 
-    /** True if nothing is to be added, since the last epoch is the oldest with data. */
+    /**
+     * Appends the next epoch to {@code found}. Returns true instead if the last epoch is already the oldest with data.
+     */
     private static Future<Boolean> addNext(Source source, StreamName stream, Map<Long, Long> head, List<Epoch> found) {
         Epoch last = found.get(found.size() - 1);
         if (last.segments().stream().allMatch(segment -> hasData(head, segment))) {

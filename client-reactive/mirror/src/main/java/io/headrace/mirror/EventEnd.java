@@ -6,21 +6,21 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 
 /**
- * Finds where an event ends, so that a part of a segment that is cut does not end in the middle of one. The bytes need not be
- * events: those of a byte stream may be cut anywhere.
+ * Tracks event boundaries so that a segment range is never split inside an event. Byte stream data has no event framing
+ * and may be split anywhere.
  */
 final class EventEnd {
-    /** What has been read of the header at {@link #next}. */
+    /** The partially read header at {@link #next}. */
     private final ByteBuf header = Unpooled.buffer(EventFrames.HEADER_BYTES, EventFrames.HEADER_BYTES);
 
     private long read;
 
-    /** Where the next event begins, counted from the first byte. */
+    /** The offset of the next event, relative to the first byte. */
     private long next;
 
     private boolean isEvents = true;
 
-    /** Takes bytes that follow those before; does not move their indexes. */
+    /** Scans the next bytes without modifying the buffer's indexes. */
     void add(ByteBuf bytes) {
         long end = read + bytes.readableBytes();
         while (isEvents && next + header.readableBytes() < end) {
@@ -38,8 +38,8 @@ final class EventEnd {
     }
 
     /**
-     * How many bytes to take of what is there: everything, or at least {@code enough}, up to the end of an event. Never less than
-     * were added.
+     * Returns the number of bytes to copy: either {@code all}, or at least {@code enough} bytes ending at an event
+     * boundary. The result is never less than the number of bytes scanned.
      */
     long cut(long all, long enough) {
         if (read < enough || (isEvents && next < read)) {

@@ -18,20 +18,20 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Copies a stream for as long as the source has it. On the loop. */
+/** Continuously copies a stream until it is deleted from the source. Confined to the event loop. */
 final class Follower {
-    /** Between two looks at a stream to which nothing is written; less if something has just been. */
+    /** The poll interval for an idle stream. Recently written streams are polled more often. */
     private static final Duration MAX_PAUSE = Duration.ofMillis(400);
 
     private static final Duration MIN_PAUSE = Duration.ofMillis(20);
 
-    /** After something that does not pass by itself. */
+    /** The retry delay after a non-transient failure. */
     static final Duration TROUBLE = Duration.ofSeconds(5);
 
-    /** Until a failure that passes by itself is told. */
+    /** How long a transient failure must persist before it is reported. */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-    /** Whoever waits until the target has all that the source had at a moment. */
+    /** A caller waiting for the target to catch up with the source as of a given time. */
     private record Waiting(long moment, Promise<Void> done) {}
 
     private final Loop loop;
@@ -43,7 +43,7 @@ final class Follower {
     private Duration pause = MIN_PAUSE;
     private boolean hasAll;
 
-    /** When the last look began after which the target had everything. */
+    /** The start time of the last poll that left the target caught up. */
     private long completeNanos = System.nanoTime();
 
     private boolean isGone;
@@ -66,7 +66,7 @@ final class Follower {
         return mirror.stream();
     }
 
-    /** Whether the source does not have the stream any more. */
+    /** Returns whether the stream has been deleted from the source. */
     boolean isGone() {
         return isGone;
     }
@@ -82,7 +82,7 @@ final class Follower {
         isStopped = true;
     }
 
-    /** Succeeds when the target has all that the source has now, or the source has lost the stream. */
+    /** Completes when the target has caught up with the source's current data, or the source stream is deleted. */
     Future<Void> hasAllOfNow() {
         if (isGone) {
             return Future.succeededFuture();
@@ -115,7 +115,7 @@ final class Follower {
         } else {
             pause = MIN_PAUSE;
         }
-        // Even a busy stream is asked no more often than that: then more is copied at a time.
+        // Delay the next poll even for a busy stream, so that data is copied in larger batches.
         var unused = loop.after(isAll || isIdle ? pause : Duration.ZERO, this::next);
     }
 
@@ -159,7 +159,7 @@ final class Follower {
         var unused = loop.after(passes ? backoff.nextWithJitter() : TROUBLE, this::next);
     }
 
-    /** Whether a failure passes by itself, or comes from a change at the source that the next look will show. */
+    /** Returns whether a failure is retryable or was caused by a source change that the next poll will detect. */
     static boolean passes(HeadraceException cause) {
         return cause.isRetryable()
                 || cause instanceof NotFoundException

@@ -15,9 +15,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Everything that a mirror follows. On the loop. */
+/** Tracks the streams and tables that a mirror replicates. Confined to the event loop. */
 final class Following {
-    /** Memory for what is under way, in bytes. */
+    /** The memory limit for in-flight data, in bytes. */
     private static final long BUDGET = 96L << 20;
 
     final Loop loop;
@@ -25,23 +25,23 @@ final class Following {
     final Target target;
     final MirrorListener listener;
 
-    /** Streams of users, which are copied all the time. */
+    /** User streams, which are copied continuously. */
     final Map<StreamName, Follower> followers = new TreeMap<>(Comparator.comparing(StreamName::toString));
 
-    /** The system's own streams, which are copied in rounds. */
+    /** Internal streams, which are copied once per sync pass. */
     final Map<StreamName, StreamMirror> internals = new TreeMap<>(Comparator.comparing(StreamName::toString));
 
     final Map<TableName, TableMirror> tables = new TreeMap<>(Comparator.comparing(TableName::toString));
 
-    /** What the target had and the source had not in the last round: streams, and tables. */
+    /** Streams and tables that existed only on the target in the previous sync pass. */
     final Set<Object> surplus = new HashSet<>();
 
-    /** Streams and tables of the target that have nothing to do with this mirror. */
+    /** Streams and tables on the target that this mirror does not own. */
     final Set<Object> foreign = new HashSet<>();
 
     private final ByteBudget budget = new ByteBudget(BUDGET);
 
-    /** Whether streams that the source seals stay open at the target. */
+    /** Whether streams sealed on the source remain open on the target. */
     private final boolean keepsOpen;
 
     Following(Loop loop, Source source, Target target, MirrorListener listener, boolean keepsOpen) {
@@ -65,7 +65,10 @@ final class Following {
         }
     }
 
-    /** Follows what the source has in a scope, and tells what only the target has. */
+    /**
+     * Starts mirroring the streams and tables in a source scope. Those that exist only on the target are added to
+     * {@code surplus}.
+     */
     Future<Void> list(String scope, Set<Object> surplus) {
         return source.streams(scope)
                 .compose(names -> target.contents().streams(scope).compose(copied -> {
@@ -95,7 +98,7 @@ final class Following {
         followers.remove(stream);
     }
 
-    /** Those of the system first. */
+    /** Returns all stream mirrors, internal streams first. */
     List<StreamMirror> streams() {
         List<StreamMirror> all = new ArrayList<>(internals.values());
         followers.values().forEach(follower -> all.add(follower.mirror()));

@@ -8,7 +8,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.function.Function;
 
-/** Asks for many things, a few at a time. On the loop. */
+/** Applies an asynchronous operation to a collection with bounded concurrency. Confined to the event loop. */
 public final class InParts<T> {
     private static final int AT_ONCE = 32;
 
@@ -23,7 +23,10 @@ public final class InParts<T> {
         this.call = call;
     }
 
-    /** Succeeds when all calls have; fails with the first that does, and makes no more then. */
+    /**
+     * Invokes {@code call} for each item and completes when all calls succeed. Fails on the first failure and starts no
+     * further calls.
+     */
     public static <T> Future<Void> each(Collection<T> all, Function<T, Future<Void>> call) {
         InParts<T> parts = new InParts<>(all, call);
         parts.start();
@@ -32,7 +35,7 @@ public final class InParts<T> {
 
     private void start() {
         if (isStarting) {
-            return; // a call was answered at once: the loop below goes on
+            return; // reentrant call after synchronous completion; the loop below continues
         }
         isStarting = true;
         while (underWay < AT_ONCE && left.hasNext() && !done.future().isComplete()) {

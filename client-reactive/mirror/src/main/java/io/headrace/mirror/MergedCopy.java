@@ -20,20 +20,20 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends a part that is too large for one append: collects it in a transient segment, which is then merged into its parent. The
- * merge moves the number of the mirror's last event to the end of the part, if it is where it was before. So of several merges
- * of the same part only one can succeed. On the loop.
+ * Copies a range that is too large for one append by staging it in a transient segment and merging that into the
+ * parent. The merge advances the mirror's last event number to the end of the range by compare-and-set, so at most one
+ * merge of a range can succeed. Confined to the event loop.
  */
 final class MergedCopy implements SegmentAppender.Handler<BytesAt> {
-    /** Type of an {@link AttributeUpdate}. */
+    /** The {@link AttributeUpdate} type for compare-and-set. */
     private static final int IF_EQUAL = 4;
 
-    /** Of a part that is longer, the beginning is copied, up to the end of an event. */
+    /** Longer ranges are split at an event boundary after this many bytes, and only the first part is copied. */
     private static final long MAX_BYTES = 256L << 20;
 
     private static final int MAX_READ = 2 << 20;
 
-    /** Pieces that are under way to the target, while the next one is read. */
+    /** The maximum number of appends in flight to the target. */
     private static final int AHEAD = 2;
 
     private final Resources resources;
@@ -45,7 +45,7 @@ final class MergedCopy implements SegmentAppender.Handler<BytesAt> {
     private @Nullable SegmentAppender<BytesAt> appender;
     private final EventEnd events = new EventEnd();
 
-    /** How many bytes will be copied. */
+    /** The number of bytes to copy. */
     private long size;
 
     private long read;
@@ -60,7 +60,7 @@ final class MergedCopy implements SegmentAppender.Handler<BytesAt> {
         this.size = part.bytes();
     }
 
-    /** Succeeds with the new end of the segment. */
+    /** Copies the range and returns the new segment length. */
     Future<Long> run() {
         return Segments.attribute(resources, parent, writer).compose(before -> Segments.info(resources, parent)
                 .compose(info -> info.writeOffset() == part.from()
@@ -69,11 +69,11 @@ final class MergedCopy implements SegmentAppender.Handler<BytesAt> {
     }
 
     private UnavailableException changed() {
-        return new UnavailableException(parent + " does not end at " + part.from()
-                + " at the target: another process of this mirror has written to it");
+        return new UnavailableException("target segment " + parent + " does not have the expected length " + part.from()
+                + ": another instance of this mirror has written to it");
     }
 
-    /** Succeeds with the name of a transient segment that has everything. */
+    /** Writes the data to a new transient segment and returns the segment name. */
     private Future<String> collected() {
         UUID collector = UUID.randomUUID();
         return resources
@@ -81,7 +81,8 @@ final class MergedCopy implements SegmentAppender.Handler<BytesAt> {
                 .request(parent, Use.APPEND, (id, token) -> new CreateTransientSegment(id, collector, parent, token))
                 .compose(reply -> {
                     if (!(reply instanceof SegmentCreated created)) {
-                        return Future.failedFuture(new UnavailableException("the store answered " + reply));
+                        return Future.failedFuture(
+                                new UnavailableException("unexpected response from the segment store: " + reply));
                     }
                     SegmentAppender<BytesAt> to = new SegmentAppender<>(resources, created.segment(), collector, this);
                     appender = to;
@@ -123,8 +124,9 @@ final class MergedCopy implements SegmentAppender.Handler<BytesAt> {
                 .request(parent, (id, token) -> new MergeSegments(id, parent, source, token, List.of(once)))
                 .compose(reply -> reply instanceof SegmentsMerged
                         ? Future.succeededFuture(part.from() + size)
-                        // An earlier attempt may have done it. What the target has now will tell.
-                        : Future.failedFuture(new UnavailableException("the store answered " + reply)));
+                        // An earlier attempt may have succeeded. The retry rereads the target state.
+                        : Future.failedFuture(
+                                new UnavailableException("unexpected response from the segment store: " + reply)));
     }
 
     @Override
@@ -134,13 +136,13 @@ final class MergedCopy implements SegmentAppender.Handler<BytesAt> {
 
     @Override
     public void onConditionFailed(BytesAt piece) {
-        onFailed(new UnavailableException("the transient segment has another length than was written"));
+        onFailed(new UnavailableException("transient segment length does not match the number of bytes written"));
     }
 
-    /** It lives only as long as the connection over which it was made. */
+    /** Fails the copy. A transient segment is deleted when the connection that created it closes. */
     @Override
     public void onSealed(HeadraceException cause) {
-        onFailed(new UnavailableException("the transient segment was lost", cause));
+        onFailed(new UnavailableException("transient segment was lost", cause));
     }
 
     @Override

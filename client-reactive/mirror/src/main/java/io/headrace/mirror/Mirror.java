@@ -19,20 +19,20 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Follows some scopes of a source until it is stopped. On the loop. */
+/** Replicates a set of scopes from a source until stopped. Confined to the event loop. */
 public final class Mirror {
     private static final Duration MIN_PAUSE = Duration.ofMillis(250);
     private static final Duration MAX_PAUSE = Duration.ofSeconds(2);
 
-    /** Between two reports of how far the target is behind. */
+    /** The interval between lag reports. */
     private static final Duration REPORTS = Duration.ofSeconds(5);
 
     /**
-     * The target has all that the source had when a round began.
+     * Reports that the target has caught up with the source as of the start of a sync pass.
      *
-     * @param changed streams and tables that differ from the last time
-     * @param quietFor how long nothing has changed at the source
-     * @param isFinal whether the source has taken no more writers since {@link #sealSource}
+     * @param changed the streams and tables that changed since the previous pass
+     * @param quietFor how long the source has been unchanged
+     * @param isFinal whether the pass started after {@link #sealSource} completed
      */
     public record Progress(Set<String> changed, Duration quietFor, boolean isFinal) {}
 
@@ -44,14 +44,14 @@ public final class Mirror {
     private long quietSinceNanos = System.nanoTime();
     private boolean isStopped;
 
-    /** 0 as long as the source was not sealed. */
+    /** The time at which the source was sealed, or 0 if it is not sealed. */
     private long sealedNanos;
 
     /**
-     * One that has not begun.
+     * Creates a mirror without starting it.
      *
-     * @param keepsOpen whether streams that the source seals stay open at the target
-     * @param progress is told after each round
+     * @param keepsOpen whether streams sealed on the source remain open on the target
+     * @param progress notified after each sync pass
      */
     public Mirror(
             Loop loop,
@@ -67,8 +67,9 @@ public final class Mirror {
     }
 
     /**
-     * Begins. {@link NotFoundException} if the source does not have one of the scopes; {@link ConflictException} if the target has
-     * a stream of the same name that is not this mirror's. Nothing has been copied then.
+     * Starts mirroring. Fails with {@link NotFoundException} if a scope does not exist on the source, or with
+     * {@link ConflictException} if the target has a stream with the same name that this mirror does not own. No data is
+     * copied in either case.
      */
     public Future<Void> start() {
         List<StreamName> streams = new ArrayList<>();
@@ -91,7 +92,7 @@ public final class Mirror {
 
     private void report() {
         if (!isStopped) {
-            // The next one says it again.
+            // Failures are ignored because the next report supersedes this one.
             following
                     .target
                     .noteLags(following.followers.values().stream()
@@ -104,7 +105,7 @@ public final class Mirror {
         }
     }
 
-    /** Copies nothing more. What is under way may still happen. */
+    /** Stops mirroring. In-flight operations may still take effect. */
     public void stop() {
         isStopped = true;
         following.followers.values().forEach(Follower::stop);
@@ -169,16 +170,17 @@ public final class Mirror {
                 sealedNanos != 0 && beganNanos - sealedNanos > 0));
     }
 
-    /** Lets the source take no more writers. What they have written until then is copied. */
+    /** Seals the source streams. Data written before the seal is still copied. */
     public Future<Void> sealSource() {
         return InParts.each(following.followers.keySet(), following.source::seal)
                 .onSuccess(done -> sealedNanos = System.nanoTime());
     }
 
     /**
-     * Lets the target take writers with what it has, without a question to the source. On the loop.
+     * Opens the target for writes in its current state, without contacting the source. Must be called on the event
+     * loop.
      *
-     * @return the streams that were released
+     * @return the released streams
      */
     public static Future<List<StreamName>> releaseAsIs(Target target, Collection<String> scopes) {
         List<StreamName> own = new ArrayList<>();
@@ -196,7 +198,7 @@ public final class Mirror {
                 .map(own);
     }
 
-    /** Adds a stream if it is this mirror's. */
+    /** Adds a stream to the list if this mirror owns it. */
     private static Future<Void> add(Target target, StreamName stream, List<StreamName> own) {
         return target.epoch(stream)
                 .<Void>map(epoch -> {
@@ -208,8 +210,8 @@ public final class Mirror {
     }
 
     /**
-     * Stops, and lets the target take writers. {@link ConflictException} if the last bytes of a segment are not the same on both
-     * sides: then nothing is released.
+     * Stops mirroring and opens the target for writes. Fails with {@link ConflictException}, releasing nothing, if the
+     * last bytes of any segment differ between source and target.
      */
     public Future<Void> release() {
         stop();

@@ -3,17 +3,20 @@ package io.headrace.mirror;
 
 import io.headrace.client.StreamName;
 
-/** Is told what a mirror does. On the mirror's loop; must not block. */
+/** Receives progress and failure notifications from a mirror. Called on the mirror's event loop and must not block. */
 public interface MirrorListener {
-    /** Bytes of streams that have arrived at the target. */
+    /** Called when stream data has been copied to the target. */
     void copied(long bytes);
 
-    /** The source has deleted bytes before they were copied. */
+    /** Called when data was truncated on the source before it could be copied. */
     void lost(StreamName stream, long bytes);
 
-    /** Something does not go on, and is tried again from time to time. */
+    /** Called when a transient failure prevents progress. The mirror retries periodically. */
     void trouble(String what, String why);
 
-    /** The same for a reason that does not pass by itself. Once is no proof: the mirror may have been wrong about what the target has. */
+    /**
+     * Called when a non-transient failure prevents progress. A single call is not conclusive, because the mirror's view
+     * of the target may have been stale.
+     */
     void stuck(String what, String why);
 }

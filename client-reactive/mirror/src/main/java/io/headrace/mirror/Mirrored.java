@@ -7,24 +7,24 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * How far a stream has been copied.
+ * The state of a mirrored stream on the target.
  *
- * @param epoch the current one at the target; without segments if the stream is sealed there
- * @param lengths where its segments end there, by id
+ * @param epoch the target's current epoch, which has no segments if the stream is sealed
+ * @param lengths the segment lengths, keyed by segment ID
  */
 record Mirrored(Epoch epoch, Map<Long, Long> lengths) {
     Mirrored {
         lengths = Map.copyOf(lengths);
     }
 
-    /** The same with a segment that ends elsewhere. */
+    /** Returns a copy with one segment length replaced. */
     Mirrored with(long segment, long length) {
         Map<Long, Long> next = new TreeMap<>(lengths);
         next.put(segment, length);
         return new Mirrored(epoch, next);
     }
 
-    /** In the next epoch, whose new segments are empty. */
+    /** Returns a copy advanced to the next epoch, whose new segments are empty. */
     Mirrored in(Epoch next) {
         Map<Long, Long> left = new TreeMap<>();
         for (StreamSegment segment : next.segments()) {
@@ -33,7 +33,7 @@ record Mirrored(Epoch epoch, Map<Long, Long> lengths) {
         return new Mirrored(next, left);
     }
 
-    /** Bytes of these segments that are not here. */
+    /** Returns the number of bytes in the source snapshot that have not been copied. */
     long missing(Seen seen) {
         long bytes = 0;
         for (Map.Entry<Long, SegmentBounds> segment : seen.allBounds().entrySet()) {

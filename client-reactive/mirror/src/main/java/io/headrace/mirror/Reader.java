@@ -6,13 +6,16 @@ import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
 
-/** Reads a segment that is long enough. */
+/** Reads byte ranges from a segment. The requested range must already exist. */
 @FunctionalInterface
 public interface Reader {
-    /** One byte or more from an offset on, at most {@code most}. They are heap memory, which nobody has to release. */
+    /**
+     * Reads between 1 and {@code most} bytes starting at an offset. The result is a heap buffer that need not be
+     * released.
+     */
     Future<ByteBuf> read(long from, int most);
 
-    /** Everything from one offset up to another, which is less than 2 GiB. */
+    /** Reads an entire range, which must be smaller than 2 GiB. */
     default Future<ByteBuf> readAll(long from, long to) {
         return readAll(from, to, Unpooled.compositeBuffer(Integer.MAX_VALUE));
     }

@@ -5,11 +5,14 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.function.Supplier;
 
-/** Repeats a call, one after the other. Unlike a recursion it needs no stack for calls that are answered at once, as archives do. */
+/**
+ * Repeats an asynchronous call sequentially. Unlike recursion, this does not grow the stack when calls complete
+ * synchronously, as archive calls do.
+ */
 final class Repetition {
     private Repetition() {}
 
-    /** Succeeds when a call has answered true; fails with the first that fails. */
+    /** Repeats the call until it returns true or fails. */
     static Future<Void> until(Supplier<Future<Boolean>> call) {
         Promise<Void> done = Promise.promise();
         goOn(Future.succeededFuture(false), call, done);
@@ -19,7 +22,7 @@ final class Repetition {
     private static void goOn(Future<Boolean> last, Supplier<Future<Boolean>> call, Promise<Void> done) {
         Future<Boolean> answer = last;
         while (answer.succeeded() && !answer.result()) {
-            // So that what it throws is a failure.
+            // Use compose() to turn a thrown exception into a failed future.
             answer = Future.succeededFuture().compose(nothing -> call.get());
         }
         if (answer.isComplete()) {

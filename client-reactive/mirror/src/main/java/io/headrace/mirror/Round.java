@@ -21,23 +21,24 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Brings the target all that the source has when it begins. The data of streams are copied all the time; what refers to data is
- * noted at the source before the data that it refers to, and repeated at the target after them:
+ * One sync pass, which brings the target up to date with the source as of the start of the pass. Stream data is copied
+ * continuously. Metadata is captured from the source before the data it refers to, and applied to the target after that
+ * data:
  *
  * <ol>
- *   <li>Where streams begin, what they have marked, and their settings are noted.
- *   <li>How far the system's own streams reach is noted: the states of reader groups, and watermarks.
- *   <li>Streams and tables are listed; new ones are followed from now on.
- *   <li>When the target has all data that the source has now, the notes are repeated there, the last ones first.
- *   <li>What was missing in this list and in that of the round before is deleted.
+ *   <li>Capture each stream's head, mark and configuration.
+ *   <li>Capture the bounds of the internal streams, which hold reader group state and watermarks.
+ *   <li>List streams and tables, and start mirroring new ones.
+ *   <li>Wait for the target to catch up with the source's current data, then apply the captured state in reverse order.
+ *   <li>Delete streams and tables that were missing from the source in both this pass and the previous one.
  * </ol>
  *
- * <p>So the target never has a position that lies behind its data, or in data that it has deleted. On the loop.
+ * <p>As a result, no position on the target points beyond its data or into truncated data. Confined to the event loop.
  */
 final class Round {
     private record Note(Map<Long, Long> head, Optional<Long> mark, StreamConfiguration settings) {}
 
-    /** What has been repeated, so that it is not repeated again. */
+    /** Metadata already applied to the target, used to skip redundant updates. */
     static final class Repeated {
         private final Map<StreamName, Note> notes = new HashMap<>();
         private final Map<StreamName, GroupConfig> groups = new HashMap<>();
@@ -61,7 +62,7 @@ final class Round {
         this.repeated = repeated;
     }
 
-    /** Succeeds with the names of tables that differed. */
+    /** Runs the pass and returns the names of the tables that changed. */
     Future<Set<String>> run(List<String> scopes) {
         return InParts.each(following.streams(), this::note)
                 .compose(noted -> InParts.each(following.internals.values(), this::noteReach))
@@ -82,7 +83,7 @@ final class Round {
                 });
     }
 
-    /** Passes an answer on, unless what was asked about has been deleted. */
+    /** Passes the result to a consumer, unless the requested resource has been deleted. */
     private static <T> Future<Void> ifThere(Future<T> answer, Consumer<T> then) {
         return answer.<Void>map(found -> {
                     then.accept(found);
@@ -92,7 +93,9 @@ final class Round {
                         cause instanceof NotFoundException ? Future.succeededFuture() : Future.failedFuture(cause));
     }
 
-    /** A mark moves before data are deleted behind it, so it is asked for later. */
+    /**
+     * Captures a stream's metadata. The mark is read after the head because writers advance the mark before truncating.
+     */
     private Future<Void> note(StreamMirror mirror) {
         StreamName stream = mirror.stream();
         return ifThere(
@@ -118,7 +121,10 @@ final class Round {
                 : ifThere(mirror.catchUp(seen), done -> copied.add(stream));
     }
 
-    /** Not without its state: it may have been deleted before that was copied. */
+    /**
+     * Copies a group's configuration, but only if its state stream was copied. The group may have been deleted before
+     * that.
+     */
     private Future<Void> keepGroup(StreamName stream) {
         GroupConfig group = groups.get(stream);
         return group == null || !copied.contains(stream) || group.equals(repeated.groups.get(stream))

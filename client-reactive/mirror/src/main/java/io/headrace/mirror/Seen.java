@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the source has of the segments that are the current ones at the target.
+ * The source's state for the segments in the target's current epoch.
  *
- * @param allBounds by segment id; segments that are gone are missing
- * @param successors by segment id, asked for after {@code allBounds}; empty if all segments were open then. A source tells the
- *     successors of all segments that it replaces before it seals the first of them
+ * @param allBounds the segment bounds, keyed by segment ID; deleted segments are omitted
+ * @param successors the successors, keyed by segment ID and fetched after {@code allBounds}; empty if all segments were
+ *     open. A source publishes the successors of all replaced segments before it seals any of them.
  */
 record Seen(Map<Long, SegmentBounds> allBounds, Map<Long, List<Successor>> successors) {
     Seen {

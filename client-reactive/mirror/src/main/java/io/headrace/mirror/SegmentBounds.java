@@ -2,9 +2,9 @@
 package io.headrace.mirror;
 
 /**
- * What there is of a segment.
+ * The retained byte range of a segment.
  *
- * @param start the first offset that is left
- * @param end where it ends; if it is not sealed, where it ended when this was asked
+ * @param start the offset of the first retained byte
+ * @param end the segment length at the time of the query; final if the segment is sealed
  */
 public record SegmentBounds(long start, long end, boolean isSealed) {}

@@ -12,9 +12,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends to one mirrored segment, one part after the other and each as a whole. The number of an event is the offset at which
- * it ends, and each append is on the condition that the segment has the expected length. So nothing can be stored twice, or at
- * another place than at the source. On the loop.
+ * Appends ranges to one mirrored segment, sequentially and atomically. The end offset serves as the event number, and
+ * each append is conditional on the segment length, so data is never duplicated or stored at a different offset than on
+ * the source. Confined to the event loop.
  */
 final class SegmentCopy implements SegmentAppender.Handler<BytesAt> {
     private final String segment;
@@ -27,11 +27,11 @@ final class SegmentCopy implements SegmentAppender.Handler<BytesAt> {
         this.appender = new SegmentAppender<>(resources, segment, writer, this);
     }
 
-    /** Only while none is under way. Of no use any more after a failure. */
+    /** Appends a range. Only one append may be in flight, and this instance must be discarded after a failure. */
     Future<Void> append(Stretch part, Reader reader) {
         return reader.readAll(part.from(), part.to()).compose(bytes -> {
             if (isEnded) {
-                return Future.failedFuture(new UnavailableException("the mirror has left " + segment));
+                return Future.failedFuture(new UnavailableException("mirror stopped writing to segment " + segment));
             }
             Promise<Void> done = Promise.promise();
             underWay = done;
@@ -41,11 +41,11 @@ final class SegmentCopy implements SegmentAppender.Handler<BytesAt> {
         });
     }
 
-    /** What is under way fails, and may have happened. */
+    /** Stops the appender. An in-flight append fails but may still have taken effect. */
     void end() {
         isEnded = true;
         appender.stop();
-        onFailed(new UnavailableException("the mirror has left " + segment));
+        onFailed(new UnavailableException("mirror stopped writing to segment " + segment));
     }
 
     @Override
@@ -57,8 +57,8 @@ final class SegmentCopy implements SegmentAppender.Handler<BytesAt> {
 
     @Override
     public void onConditionFailed(BytesAt append) {
-        onFailed(new UnavailableException(segment + " does not end at " + append.offset()
-                + " at the target: another process of this mirror has written to it"));
+        onFailed(new UnavailableException("target segment " + segment + " does not have the expected length "
+                + append.offset() + ": another instance of this mirror has written to it"));
     }
 
     @Override

@@ -42,14 +42,14 @@ import java.util.SortedMap;
 import java.util.UUID;
 import java.util.function.Function;
 
-/** A running server or cluster, of Headrace or Pravega. */
+/** A mirror source backed by a running Headrace or Pravega server or cluster. */
 public final class ServerSource implements Source {
-    /** Servers give no more at a time. */
+    /** The maximum number of bytes that a server returns per read. */
     private static final int MAX_READ = 2 << 20;
 
     private static final int ENTRIES = 256;
 
-    /** The attribute with the time at which a segment was created. */
+    /** The attribute that holds a segment's creation time. */
     private static final UUID CREATED = new UUID(Long.MIN_VALUE, 0);
 
     private final Resources resources;
@@ -147,12 +147,12 @@ public final class ServerSource implements Source {
 
         @Override
         public void onEnd() {
-            done.tryFail(new ConflictException(segment + " ends before " + from + ", where there were data before"));
+            done.tryFail(new ConflictException("segment " + segment + " no longer extends to offset " + from));
         }
 
         @Override
         public void onTruncated(long startOffset) {
-            done.tryFail(new TruncatedException(segment + " was truncated", startOffset));
+            done.tryFail(new TruncatedException("segment " + segment + " was truncated", startOffset));
         }
 
         @Override

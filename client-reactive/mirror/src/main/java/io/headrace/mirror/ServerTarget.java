@@ -40,7 +40,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** A running server or cluster of Headrace. */
+/** A mirror target backed by a running Headrace server or cluster. */
 public final class ServerTarget implements Target {
     private final Resources resources;
     private final UUID mirror;
@@ -51,10 +51,14 @@ public final class ServerTarget implements Target {
     private final GroupCalls groups;
     private final TableCalls tables;
 
-    /** One for each segment that is written to, by its name. */
+    /** The active copiers, keyed by stream and segment name. */
     private final Map<StreamName, Map<String, SegmentCopy>> copies = new HashMap<>();
 
-    /** @param mirror by which the target knows its mirror again */
+    /**
+     * Creates a target.
+     *
+     * @param mirror the ID that identifies this mirror to the server
+     */
     public ServerTarget(Resources resources, UUID mirror) {
         this.resources = resources;
         this.mirror = mirror;
@@ -90,10 +94,11 @@ public final class ServerTarget implements Target {
     private static ConflictException foreign(StreamName stream, Optional<UUID> mirror) {
         return new ConflictException(
                 mirror.isPresent()
-                        ? "the target has " + stream + " from another source, as the mirror " + mirror.get()
-                        : "the target has a stream " + stream
-                                + " that is no mirrored one: it was released, or is another. If a release was interrupted,"
-                                + " \"headrace mirror release --source-lost\" releases the rest");
+                        ? "target stream " + stream + " is mirrored from a different source (mirror ID " + mirror.get()
+                                + ")"
+                        : "target stream " + stream
+                                + " exists but is not mirrored: it was released or created independently; to"
+                                + " finish an interrupted release, run \"headrace mirror release --source-lost\"");
     }
 
     @Override
@@ -131,8 +136,8 @@ public final class ServerTarget implements Target {
     }
 
     /**
-     * The id under which a segment is written to, always the same. It begins like the mirror's, by which the target knows it.
-     * Each segment needs another one, since appends do not name it.
+     * Returns the deterministic writer ID for a segment. Its upper 64 bits match the mirror ID, which lets the target
+     * recognize the writer. Each segment needs a distinct ID because appends do not carry the segment name.
      */
     private UUID writerOf(String segment) {
         return new UUID(
@@ -140,7 +145,7 @@ public final class ServerTarget implements Target {
                 RoutingKeyHash.attributeId(segment).getLeastSignificantBits());
     }
 
-    /** Its segments are replaced, or nothing is sure after a failure. */
+    /** Closes a stream's copiers when its segments are replaced or their state is unknown after a failure. */
     private void disconnect(StreamName stream) {
         Map<String, SegmentCopy> former = copies.remove(stream);
         if (former != null) {
@@ -158,7 +163,7 @@ public final class ServerTarget implements Target {
                 .compose(done -> done
                         ? Future.succeededFuture()
                         : Future.failedFuture(
-                                new UnavailableException("the mark of " + name + " has moved meanwhile")));
+                                new UnavailableException("mark of segment " + name + " was modified concurrently")));
     }
 
     @Override
@@ -205,7 +210,7 @@ public final class ServerTarget implements Target {
         return calls.group(scope, group, config).mapEmpty();
     }
 
-    /** Its stream may go with it. */
+    /** Deletes a reader group, which may also delete its state stream. */
     private Future<Void> deleteGroup(String scope, String group) {
         return groups.get(scope, group)
                 .compose(config -> groups.delete(scope, group, config))
@@ -214,7 +219,7 @@ public final class ServerTarget implements Target {
                         cause instanceof NotFoundException ? Future.succeededFuture() : Future.failedFuture(cause));
     }
 
-    /** The first segment of a table has the id of its mirror as an attribute. */
+    /** Creates a table and records ownership by storing the mirror ID as an attribute of its first segment. */
     @Override
     public Future<Void> createTable(TableName table, TableConfiguration settings) {
         return tables.create(table, settings)
@@ -229,7 +234,7 @@ public final class ServerTarget implements Target {
 
     private static ConflictException foreign(TableName table) {
         return new ConflictException(
-                "the target has a table " + table + " that is not this mirror's: it was released, or is another");
+                "target table " + table + " is not owned by this mirror: it was released or created independently");
     }
 
     private Future<Long> owner(TableName table) {
@@ -240,7 +245,10 @@ public final class ServerTarget implements Target {
         return contents.segments(table).map(segments -> ServerSource.nameOf(table, segments.get(0)));
     }
 
-    /** An earlier process may have created it, and then ended. */
+    /**
+     * Returns whether the table can be claimed. An empty table may be left over from a process that exited before
+     * claiming it.
+     */
     private Future<Boolean> isOwnOrEmpty(TableName table) {
         return owner(table)
                 .compose(owner -> owner == 1

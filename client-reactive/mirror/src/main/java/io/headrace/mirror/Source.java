@@ -17,40 +17,46 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * Has streams, reader groups and tables: a running server, or an archive. Questions about what does not exist fail with {@link
- * NotFoundException}. On the mirror's loop.
+ * Provides the streams, reader groups and tables of a running server or an archive. Requests for missing resources fail
+ * with {@link NotFoundException}. Confined to the mirror's event loop.
  */
 public interface Source {
-    /** Names of all streams of a scope, the system's own included. */
+    /** Returns the names of all streams in a scope, including internal streams. */
     Future<List<String>> streams(String scope);
 
     Future<StreamConfiguration> configuration(StreamName stream);
 
-    /** The segments with which a stream began. Another stream that has got its name has others. */
+    /** Returns a stream's initial segments. A recreated stream has different segment IDs. */
     Future<List<StreamSegment>> firstSegments(StreamName stream);
 
-    /** The segments of the current epoch; none if the stream is sealed. */
+    /** Returns the segments of the current epoch, or an empty list if the stream is sealed. */
     Future<List<StreamSegment>> currentSegments(StreamName stream);
 
-    /** Where the oldest data begins, by segment id; -1 for a segment that lies behind the others. */
+    /**
+     * Returns the offsets of the oldest retained data, keyed by segment ID. The offset is -1 for a segment that comes
+     * after the others.
+     */
     Future<SortedMap<Long, Long>> head(StreamName stream);
 
-    /** The segments that take over from one: those of the epoch that sealed it. None if it has not been replaced. */
+    /**
+     * Returns a segment's successors, created in the epoch that sealed it, or an empty list if it has not been
+     * replaced.
+     */
     Future<List<Successor>> successors(StreamName stream, long segment);
 
-    /** Empty if the segment is gone. */
+    /** Returns a segment's bounds, or empty if it has been deleted. */
     Future<Optional<SegmentBounds>> bounds(StreamName stream, long segment);
 
-    /** When a segment was created, in milliseconds since 1970; 0 if that is not known. */
+    /** Returns a segment's creation time in Unix milliseconds, or 0 if unknown. */
     Future<Long> created(StreamName stream, long segment);
 
     /** See {@link Reader#read}. */
     Future<ByteBuf> read(StreamName stream, long segment, long from, int most);
 
-    /** The offset that a revisioned stream has marked in its segment; {@link Long#MIN_VALUE} if it has not. */
+    /** Returns the marked offset of a revisioned stream, or {@link Long#MIN_VALUE} if no mark is set. */
     Future<Long> mark(StreamName stream, long segment);
 
-    /** Lets a stream take no more writers. */
+    /** Seals a stream against further writes. */
     Future<Void> seal(StreamName stream);
 
     Future<GroupConfig> group(String scope, String group);
@@ -59,12 +65,12 @@ public interface Source {
 
     Future<TableConfiguration> configuration(TableName table);
 
-    /** Ids of the segments of a table, in the order of their key ranges. Another table that has got its name has others. */
+    /** Returns a table's segment IDs, ordered by key range. A recreated table has different IDs. */
     Future<List<Long>> segments(TableName table);
 
-    /** A number that is another one after each change of a table's segment. */
+    /** Returns a value that changes whenever the table segment is modified. */
     Future<Long> changes(TableName table, long segment);
 
-    /** The next entries of a table's segment in the order of their keys, from a key on; none at the end. */
+    /** Returns a page of a table segment's entries in key order, starting at a key, or an empty list at the end. */
     Future<List<TableEntry>> entries(TableName table, long segment, byte[] from);
 }

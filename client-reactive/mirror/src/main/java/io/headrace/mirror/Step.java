@@ -9,12 +9,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** What brings a mirrored stream closer to its source. The choice depends on nothing but what both have. */
+/**
+ * An action that brings a mirrored stream closer to its source. The next step is a pure function of the source and
+ * target state.
+ */
 sealed interface Step {
     /**
-     * Copies what segments have more at the source.
+     * Copies the ranges that are missing on the target.
      *
-     * @param isAll whether the target then has everything that the source had, if it takes all of that at once
+     * @param isAll whether the target is caught up once these ranges are fully copied
      */
     record Copy(List<Stretch> missing, boolean isAll) implements Step {
         public Copy {
@@ -22,22 +25,22 @@ sealed interface Step {
         }
     }
 
-    /** What follows in a segment is gone at the source up to an offset. */
+    /** Skips to an offset because the preceding data was truncated on the source. */
     record Skip(long segment, long to) implements Step {}
 
-    /** Everything is there of the segments that the next epoch replaces. */
+    /** Advances to the next epoch once the segments it replaces are fully copied. */
     record Advance(Epoch next) implements Step {}
 
-    /** Everything is there, and nothing more will come. */
+    /** Seals the target once a sealed source stream is fully copied. */
     record Seal() implements Step {}
 
-    /** There is nothing to do before the source has changed. */
+    /** Does nothing until the source changes. */
     record Rest(boolean isAll) implements Step {}
 
     /**
-     * The next one.
+     * Determines the next step.
      *
-     * @throws ConflictException if the target has more than the source: then they are not the same stream
+     * @throws ConflictException if the target has more data than the source, which means that the streams have diverged
      */
     static Step next(Mirrored target, Seen source) {
         if (target.isSealed()) {
@@ -55,9 +58,10 @@ sealed interface Step {
             }
             long length = target.lengths().getOrDefault(id, 0L);
             if (bounds.end() < length) {
-                throw new ConflictException("the segment " + SegmentName.shortName(id) + " ends at " + length
-                        + " at the target and at " + bounds.end()
-                        + " at the source: this is not the source that it was copied from, or it has lost data");
+                throw new ConflictException("segment " + SegmentName.shortName(id) + " has length " + length
+                        + " on the target but " + bounds.end()
+                        + " on the source: the target was copied from a different source, or the source has lost"
+                        + " data");
             }
             if (bounds.start() > length) {
                 return new Skip(id, bounds.start());

@@ -18,9 +18,12 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Copies one stream: compares both sides, does the next step, and compares again. One step at a time. On the loop. */
+/**
+ * Copies one stream by repeatedly comparing source and target and executing the next step. Steps run one at a time.
+ * Confined to the event loop.
+ */
 final class StreamMirror {
-    /** So much of the end of a segment is compared to see that both sides have the same stream, in bytes. */
+    /** The number of trailing bytes compared per segment to verify that source and target hold the same stream. */
     private static final int COMPARED = 64 << 10;
 
     private final StreamName stream;
@@ -30,10 +33,13 @@ final class StreamMirror {
     private final MirrorListener listener;
     private final boolean keepsOpen;
 
-    /** The stream at the target; null if that has to be asked. */
+    /** The cached target state, or null if it must be fetched. */
     private @Nullable Mirrored known;
 
-    /** The last question for that. A round may ask beside a step; a second answer could come when the step has changed it. */
+    /**
+     * The latest fetch of the target state. A sync pass and a step share an in-flight fetch, because a second response
+     * could overwrite state that the step has since updated.
+     */
     private @Nullable Future<Mirrored> asked;
 
     private long missing;
@@ -57,13 +63,13 @@ final class StreamMirror {
         return stream;
     }
 
-    /** What the target has, as far as that is known; null before the first step and after a failure. */
+    /** Returns the cached target state, or null before the first step and after a failure. */
     @Nullable
     Mirrored known() {
         return known;
     }
 
-    /** Does the next step. True if the target then has everything that the source had when this was called. */
+    /** Executes the next step. Returns true if the target has then caught up with the source as of this call. */
     Future<Boolean> step() {
         return look().compose(seen -> {
             missing = known == null ? 0 : known.missing(seen);
@@ -71,24 +77,24 @@ final class StreamMirror {
         });
     }
 
-    /** Bytes that the source had at the last look, in the segments that are copied now, and the target had not. */
+    /** Returns the number of uncopied bytes in the current segments, as of the last poll. */
     long missing() {
         return missing;
     }
 
-    /** Does the next step towards what was seen before. */
+    /** Executes the next step towards a previously captured snapshot. */
     Future<Boolean> step(Seen seen) {
         return at().compose(at -> take(at, Step.next(at, seen))).onFailure(cause -> known = null);
     }
 
-    /** Copies everything that was seen, and nothing that the source has had since. */
+    /** Copies all data up to the snapshot, but no newer data. */
     Future<Void> catchUp(Seen seen) {
         return Repetition.until(() -> step(seen));
     }
 
     /**
-     * What the source has now. Creates the stream at the target if it is not there. {@link NotFoundException} also if the source has
-     * another stream of that name now; the next call begins with that.
+     * Captures the source state, creating the target stream if necessary. Fails with {@link NotFoundException} if the
+     * source stream was deleted or recreated; the next call starts copying a recreated stream.
      */
     Future<Seen> look() {
         return at().compose(at -> (at.isSealed() ? stillSealed() : look(at))
@@ -97,18 +103,18 @@ final class StreamMirror {
                 .onFailure(cause -> known = null);
     }
 
-    /** The source lacks what the target has. Unless it has another stream now, it has gone back in time. */
+    /** Determines why the source lacks state that the target has: the stream was either recreated or rolled back. */
     private Future<Seen> explain(Throwable missing) {
         return beginAlike()
                 .compose(alike -> Future.failedFuture(
                         alike
                                 ? anotherHistory(
-                                        "the target has " + stream + " scaled or sealed, and the source has not")
+                                        "stream " + stream + " is scaled or sealed on the target but not on the source")
                                 : missing));
     }
 
     private static ConflictException anotherHistory(String difference) {
-        return new ConflictException(difference + ": this is not the source that it was copied from");
+        return new ConflictException(difference + ": the target was copied from a different source");
     }
 
     private Future<Seen> stillSealed() {
@@ -119,7 +125,7 @@ final class StreamMirror {
     }
 
     private NotFoundException madeAnew() {
-        return new NotFoundException("the source has made " + stream + " anew");
+        return new NotFoundException("stream " + stream + " was recreated on the source");
     }
 
     private Future<Seen> look(Mirrored at) {
@@ -180,7 +186,7 @@ final class StreamMirror {
                         : target.delete(stream).compose(deleted -> begun()));
     }
 
-    /** False if the source has deleted the stream, and another one has its name. */
+    /** Returns false if the stream was deleted and recreated on the source. */
     private Future<Boolean> beginAlike() {
         return source.firstSegments(stream)
                 .compose(first -> target.contents().firstSegments(stream).map(copied -> ids(first)
@@ -201,7 +207,7 @@ final class StreamMirror {
 
     private Future<Boolean> take(Mirrored at, Step step) {
         if (step instanceof Step.Copy copy) {
-            // All of them: none is still under way when the next step begins.
+            // Wait for all copies, even after a failure, so that none is in flight when the next step starts.
             return Future.join(copy.missing().stream().map(this::copy).toList()).map(ends -> {
                 Mirrored next = at;
                 boolean isAll = copy.isAll();
@@ -261,15 +267,19 @@ final class StreamMirror {
         return (from, most) -> side.read(stream, segment, from, most);
     }
 
-    /** {@link ConflictException} unless the source has the last bytes of each segment at the target as well. */
+    /** Fails with {@link ConflictException} unless the last bytes of each target segment match the source. */
     Future<Void> compareEnds() {
         Mirrored at = known;
         return at == null
-                ? Future.failedFuture(new ConflictException("the target does not have all of " + stream))
+                ? Future.failedFuture(
+                        new ConflictException("stream " + stream + " has not been fully copied to the target"))
                 : compareEnds(at);
     }
 
-    /** Ids and lengths are not enough: a source that was restored from an older backup has the same ids, and soon the same lengths. */
+    /**
+     * Compares the last bytes of each segment. IDs and lengths are insufficient: a source restored from an older backup
+     * has the same IDs and soon reaches the same lengths.
+     */
     private Future<Void> compareEnds(Mirrored at) {
         List<StreamSegment> segments = at.epoch().segments();
         return allBounds(source, segments).compose(there -> allBounds(target.contents(), segments)
@@ -295,17 +305,16 @@ final class StreamMirror {
                                 .map(there::equals)))
                 .compose(isSame -> isSame
                         ? Future.succeededFuture()
-                        : Future.failedFuture(
-                                anotherHistory("the last bytes of the segment " + SegmentName.shortName(segment)
-                                        + " of " + stream + " are not the same on both sides")));
+                        : Future.failedFuture(anotherHistory("last bytes of segment " + SegmentName.shortName(segment)
+                                + " in stream " + stream + " differ between source and target")));
     }
 
-    /** What the source has marked, if it is a stream that can have a mark. */
+    /** Returns the source's mark, if set. Only single-segment streams can have a mark. */
     Future<Optional<Long>> mark() {
         return at().compose(at -> at.epoch().segments().size() == 1
                 ? source.mark(stream, at.epoch().segments().get(0).id())
                         .map(mark -> mark == Long.MIN_VALUE ? Optional.<Long>empty() : Optional.of(mark))
-                        // The segment may be deleted while the stream is not.
+                        // The segment may have been deleted even though the stream still exists.
                         .recover(cause -> cause instanceof NotFoundException
                                 ? Future.succeededFuture(Optional.empty())
                                 : Future.failedFuture(cause))

@@ -17,8 +17,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the entries of one side like those of the other. Both are read in the order of their keys, page by page; what differs is
- * put or removed. On the loop.
+ * Synchronizes a target table segment with its source. Reads both sides page by page in key order, and updates or
+ * removes the entries that differ. Confined to the event loop.
  */
 final class TableCopy {
     private final Entries wanted;
@@ -38,7 +38,7 @@ final class TableCopy {
         this.remove = remove;
     }
 
-    /** True if anything was different. */
+    /** Synchronizes the entries and returns true if any of them differed. */
     Future<Boolean> run() {
         return compare(new byte[0]).map(done -> differed);
     }
@@ -75,7 +75,7 @@ final class TableCopy {
         return change.apply(items);
     }
 
-    /** The last key up to which both pages are complete; null if there are no more keys. */
+    /** Returns the highest key covered by both pages, or null if both are empty. */
     private static byte @Nullable [] end(List<TableEntry> one, List<TableEntry> other) {
         if (one.isEmpty() && other.isEmpty()) {
             return null;

@@ -10,18 +10,18 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** Makes a table like that of the source, pass by pass. A pass leaves out the segments that have not changed. On the loop. */
+/** Synchronizes a table with the source in repeated passes, skipping unchanged segments. Confined to the event loop. */
 final class TableMirror {
     private final TableName table;
     private final Source source;
     private final Target target;
 
-    /** For each segment of the source, {@link Source#changes} from before its last pass. */
+    /** The {@link Source#changes} of each source segment, captured before its last pass. */
     private final Map<Long, Long> changes = new HashMap<>();
 
     /**
-     * For each segment of the source, the one at the target with the same keys. Their ids may differ: a table that gets the name of
-     * a deleted one has other ids than that had. Empty until the target has the table.
+     * Maps each source segment to the target segment with the same key range. The IDs may differ because a recreated
+     * table gets new segment IDs. Empty until the table exists on the target.
      */
     private final Map<Long, Long> counterparts = new HashMap<>();
 
@@ -35,7 +35,7 @@ final class TableMirror {
         return table;
     }
 
-    /** One pass; true if something was different. */
+    /** Runs one pass and returns true if any entries differed. */
     Future<Boolean> pass() {
         boolean[] differed = new boolean[1];
         return source.segments(table)
@@ -50,7 +50,7 @@ final class TableMirror {
                         cause instanceof NotFoundException ? unlessDeleted(cause) : Future.failedFuture(cause));
     }
 
-    /** Only a table that the source has deleted meanwhile may be left out. */
+    /** Propagates the failure unless the table has been deleted from the source. */
     private Future<Boolean> unlessDeleted(Throwable cause) {
         counterparts.clear();
         return source.segments(table)
@@ -70,7 +70,8 @@ final class TableMirror {
                 .compose(done -> target.contents().segments(table))
                 .compose(copies -> {
                     if (copies.size() != segments.size()) {
-                        return Future.failedFuture(new NotFoundException("the source has made " + table + " anew"));
+                        return Future.failedFuture(
+                                new NotFoundException("table " + table + " was recreated on the source"));
                     }
                     for (int i = 0; i < segments.size(); i++) {
                         counterparts.put(segments.get(i), copies.get(i));

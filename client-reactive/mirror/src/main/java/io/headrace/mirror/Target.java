@@ -15,74 +15,75 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Takes what a mirror copies. Every step may be repeated. Steps fail with {@link ConflictException} if a stream is not this
- * mirror's, or is not where the step begins: then nothing was changed. On the mirror's loop.
+ * The destination of a mirror. All operations are idempotent. An operation fails with {@link ConflictException} and has
+ * no effect if the stream is not owned by this mirror or is not in the expected state. Confined to the mirror's event
+ * loop.
  */
 public interface Target {
-    /** What it has, mirrored or not. */
+    /** Returns a view of the target's contents, including resources that are not mirrored. */
     Source contents();
 
     Future<Void> createScope(String scope);
 
     /**
-     * Number of a mirrored stream's current epoch; empty if there is no stream of that name. {@link ConflictException} if there
-     * is one that is not this mirror's.
+     * Returns a mirrored stream's current epoch number, or empty if the stream does not exist. Fails with
+     * {@link ConflictException} if this mirror does not own the stream.
      */
     Future<Optional<Integer>> epoch(StreamName stream);
 
-    /** Creates a mirrored stream that has no data yet. Its segments are those of the last epoch. */
+    /** Creates an empty mirrored stream with the segments of the last epoch in {@code history}. */
     Future<Void> begin(StreamName stream, StreamConfiguration settings, List<Epoch> history);
 
     Future<Void> configure(StreamName stream, StreamConfiguration settings);
 
-    /** Begins the next epoch, and seals the segments that are not in it. */
+    /** Starts the next epoch and seals the segments that it replaces. */
     Future<Void> advance(StreamName stream, Epoch next);
 
-    /** Lets a segment that is shorter than {@code to} begin and end there. */
+    /** Moves a segment's start and end offsets to {@code to} if the segment is shorter than that. */
     Future<Void> skip(StreamName stream, long segment, long to);
 
     /**
-     * Appends a part of a segment, which appears as a whole. If that is too much at once, it is the beginning of the part, up to the
-     * end of an event. Succeeds with the new end. The segment must end where the part begins.
+     * Atomically appends a range and returns the new segment length. If the range is too large, only a prefix ending at
+     * an event boundary is appended. The range must start at the current end of the segment.
      */
     Future<Long> append(StreamName stream, Stretch part, Reader reader);
 
-    /** Sets what {@link Source#mark} answers. */
+    /** Sets the offset returned by {@link Source#mark}. */
     Future<Void> mark(StreamName stream, long segment, long offset);
 
     Future<Void> truncate(StreamName stream, Map<Long, Long> cut);
 
     Future<Void> seal(StreamName stream);
 
-    /** From here on it is an ordinary stream, which takes every writer. */
+    /** Converts a mirrored stream to a regular stream that accepts any writer. */
     Future<Void> release(StreamName stream);
 
-    /** Deletes a stream, if there is one; with that of a reader group also the group. */
+    /** Deletes a stream if it exists. Deleting a reader group's state stream also deletes the group. */
     Future<Void> delete(StreamName stream);
 
-    /** Keeps a reader group with its id and generation. Its stream is mirrored like any other. */
+    /** Stores a reader group, preserving its ID and generation. Its state stream is mirrored like any other stream. */
     Future<Void> group(String scope, String group, GroupConfig config);
 
     /**
-     * Creates a table, unless this mirror has it with these settings; one that it has with others is replaced. {@link ConflictException} if
-     * there is another one with entries or other settings.
+     * Creates a table if necessary. A table owned by this mirror is replaced if its configuration differs. Fails with
+     * {@link ConflictException} if an unowned table exists and has entries or a different configuration.
      */
     Future<Void> createTable(TableName table, TableConfiguration settings);
 
-    /** Deletes a table; {@link ConflictException} if it is not this mirror's. */
+    /** Deletes a table. Fails with {@link ConflictException} if this mirror does not own it. */
     Future<Void> deleteTable(TableName table);
 
-    /** The mirror does not know it any more. */
+    /** Releases this mirror's ownership of a table. */
     Future<Void> release(TableName table);
 
-    /** Makes one of its own segments of a table like that of the source; true if anything was different. */
+    /** Synchronizes a target table segment with the given source entries. Returns true if any entries differed. */
     Future<Boolean> copy(TableName table, long segment, Entries entries);
 
-    /** Is told every few seconds how far streams are behind. */
+    /** Reports the replication lag of each stream. Called every few seconds. */
     default Future<Void> noteLags(List<Lag> lags) {
         return Future.succeededFuture();
     }
 
-    /** Called when it has all that the source had when a round began. */
+    /** Called when the target has caught up with the source as of the start of a sync pass. */
     Future<Void> complete();
 }

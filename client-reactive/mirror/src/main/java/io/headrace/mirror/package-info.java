@@ -1,24 +1,25 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Copies streams, reader groups and tables of a running server to another one, and follows them, until the target is released.
- * Each segment has the same number, key range, bytes and offsets on both sides. So all that refers to places in streams stays
- * valid: positions, stream cuts, checkpoints.
+ * Continuously replicates streams, reader groups and tables from one server to another until the target is released.
+ * Segment numbers, key ranges, bytes and offsets are identical on both sides, so positions, stream cuts and checkpoints
+ * remain valid.
  *
  * <ul>
- *   <li><b>A mirror has no state of its own.</b> {@link io.headrace.mirror.StreamMirror} compares what the source has ({@code
- *       Seen}) with what the target has ({@code Mirrored}), does the one next {@link io.headrace.mirror.Step}, and compares again.
- *       Each step may be repeated, and each append is on the condition that the segment has the expected length. So a mirror can be
- *       killed at any moment, and started again.
- *   <li><b>The target never has a gap</b>, so it can also be released when the source is lost. A segment is copied when everything
- *       before it is there, and always ends where an event does. Segments beside each other are copied independently, so a
- *       transaction may be in some of them only. Positions of readers come after the data that they refer to; see {@link
- *       io.headrace.mirror.Round}.
- *   <li><b>Memory is bounded</b> by one {@link io.headrace.codecs.flow.ByteBudget}, however many streams there are.
+ *   <li><b>A mirror has no persistent state.</b> {@link io.headrace.mirror.StreamMirror} compares the source
+ *       ({@link io.headrace.mirror.Seen}) with the target ({@link io.headrace.mirror.Mirrored}), executes the next
+ *       {@link io.headrace.mirror.Step}, and repeats. Steps are idempotent and appends are conditional on the segment
+ *       length, so a mirror can be killed and restarted at any time.
+ *   <li><b>The target never has gaps</b>, so it can be released even if the source is lost. A segment is copied only
+ *       after its predecessors and always ends at an event boundary. Parallel segments are copied independently, so a
+ *       transaction may be only partially copied. Reader positions are copied after the data they refer to; see
+ *       {@link io.headrace.mirror.Round}.
+ *   <li><b>Memory is bounded</b> by a single {@link io.headrace.codecs.flow.ByteBudget}, regardless of the number of
+ *       streams.
  * </ul>
  *
- * <p>{@link io.headrace.mirror.Source} and {@link io.headrace.mirror.Target} are the two ends. Everything runs on one event loop,
- * with the internals of the client.
+ * <p>{@link io.headrace.mirror.Source} and {@link io.headrace.mirror.Target} are the two endpoints. All code runs on
+ * one event loop and uses the client's internal API.
  */
 @NullMarked
 package io.headrace.mirror;

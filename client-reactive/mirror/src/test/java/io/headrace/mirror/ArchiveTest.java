@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What an archive has after backups that overlap, are killed, or are of a former version. */
+/** Tests archive contents after concurrent backups, interrupted backups and backups written by an older version. */
 final class ArchiveTest {
     private static final StreamName STREAM = new StreamName("shop", "orders");
 
@@ -46,7 +46,7 @@ final class ArchiveTest {
         for (int attempt = 0; attempt < 2; attempt++) {
             assertThat(slow.complete().cause())
                     .isInstanceOf(ConflictException.class)
-                    .hasMessageContaining("one run at a time");
+                    .hasMessageContaining("run only one backup at a time");
         }
         assertThat(restored()).isEqualTo("fast");
     }
@@ -78,10 +78,10 @@ final class ArchiveTest {
         done(backup.append(STREAM, new Stretch(0, 4, 7), (from, most) -> Future.succeededFuture(bytes("two"))));
         done(backup.complete());
         assertThat(restored()).isEqualTo("one two");
-        assertThat(storage.chunks).as("a point, and two files").hasSize(3);
+        assertThat(storage.chunks).as("one restore point and two data files").hasSize(3);
     }
 
-    /** The cut names it for the keys of a segment that is deleted as a whole. */
+    /** The cut includes the merged segment only to cover the key range of a fully deleted segment. */
     @Test
     void aSegmentThatACutHasNotReachedDeletesNothing() {
         StreamSegment left = segment(1, 2, 0, 0.25);
@@ -102,7 +102,7 @@ final class ArchiveTest {
         assertThat(done(backup.contents().bounds(STREAM, behindRight.id()))).isPresent();
     }
 
-    /** It was noted before the source made the stream anew. */
+    /** Such a cut occurs if it was captured before the source stream was recreated. */
     @Test
     void aCutOfAnotherStreamIsRefused() {
         assertThat(backup("one").truncate(STREAM, Map.of(7L, 1L)).cause()).isInstanceOf(ConflictException.class);
@@ -118,10 +118,10 @@ final class ArchiveTest {
         backup("killed");
         done(backup("two").complete());
         assertThat(restored()).isEqualTo("one two");
-        assertThat(storage.chunks).as("a point, and two files").hasSize(3);
+        assertThat(storage.chunks).as("one restore point and two data files").hasSize(3);
     }
 
-    /** Version 0.1.0 has used the source's id for the segment, which is 1 if the table had a deleted one's name. */
+    /** Version 0.1.0 used the source's segment ID, which is 1 for a recreated table. */
     @Test
     void ofMoreSegmentsThanATableHasTheLastOnesCount() {
         TableName table = new TableName("shop", "prices");
@@ -145,7 +145,7 @@ final class ArchiveTest {
         return done(ArchiveTarget.open(storage, Runnable::run, new UUID(0, 1)));
     }
 
-    /** One that has added a text to the stream, and is not complete yet. */
+    /** Starts a backup and appends text to the stream, without completing the backup. */
     private Target backup(String text) {
         Target backup = open();
         Epoch first = new Epoch(0, 1, List.of(new StreamSegment(0, 0, 1)));

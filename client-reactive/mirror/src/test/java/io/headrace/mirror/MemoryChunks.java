@@ -19,11 +19,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A storage in memory that answers at once. It has what archives need. */
+/** A synchronous in-memory storage that implements only the operations used by archives. */
 final class MemoryChunks implements ChunkStorage {
     final SortedMap<String, byte[]> chunks = new TreeMap<>();
 
-    /** Whether the answer to the next put is lost. */
+    /** Whether to drop the response to the next put. */
     boolean losesAnswer;
 
     @Override

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 
-/** A stream to which everything happens that happens to streams, at random. */
+/** Applies random appends, scaling operations, commits and truncations to a stream. */
 final class SimulatedStream {
     private final StreamName stream;
     private final Target at;
@@ -24,7 +24,7 @@ final class SimulatedStream {
     private Epoch epoch;
     private int lastNumber;
 
-    /** All lengths that each segment has had. */
+    /** The length history of each segment. */
     final Map<Long, Set<Long>> lengths = new HashMap<>();
 
     SimulatedStream(StreamName stream, Target at, Random random) {
@@ -89,7 +89,7 @@ final class SimulatedStream {
         lengths.computeIfAbsent(segment.id(), id -> new HashSet<>()).add(to);
     }
 
-    /** Replaces segments that lie beside each other. */
+    /** Replaces a random run of adjacent segments. */
     private void scale() {
         int from = random.nextInt(epoch.segments().size());
         int to = from + 1 + random.nextInt(epoch.segments().size() - from);
@@ -103,7 +103,10 @@ final class SimulatedStream {
         advance(next);
     }
 
-    /** Segments of their own for a transaction that began long ago, then those of now again. */
+    /**
+     * Simulates committing a transaction from an earlier epoch: adds one epoch for the transaction, then another that
+     * restores the current key ranges.
+     */
     private void commitOfFormerEpoch() {
         List<StreamSegment> now = epoch.segments();
         int number = epoch.number();

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What comes next, while a source is in the middle of a scaling. */
+/** Tests step selection while the source stream is scaling. */
 final class StepTest {
     private static final StreamSegment LEFT = new StreamSegment(0, 0, 0.5);
     private static final StreamSegment RIGHT = new StreamSegment(1, 0.5, 1);
@@ -55,6 +55,6 @@ final class StepTest {
         Seen less = new Seen(Map.of(0L, new SegmentBounds(0, 2, false), 1L, new SegmentBounds(0, 20, false)), Map.of());
         assertThatThrownBy(() -> Step.next(target(3, 20), less))
                 .isInstanceOf(ConflictException.class)
-                .hasMessageContaining("not the source that it was copied from");
+                .hasMessageContaining("the target was copied from a different source");
     }
 }

@@ -25,7 +25,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 
-/** One stream between two archives in memory, while messages to the target are lost, come late and come twice. */
+/** Mirrors a stream between two in-memory archives while messages to the target are dropped, delayed and duplicated. */
 final class StreamMirrorTest {
     private static final StreamName STREAM = new StreamName("shop", "orders");
     private static final int SEEDS = 400;
@@ -57,7 +57,7 @@ final class StreamMirrorTest {
         }
     }
 
-    /** An archive answers at once, so a recursion over its epochs would run out of stack. */
+    /** Archive calls complete synchronously, so recursing over the epochs would overflow the stack. */
     @Test
     void beginsBehindThousandsOfEpochs() {
         int epochs = 2_000;
@@ -93,7 +93,7 @@ final class StreamMirrorTest {
             }
             mirror.step(); // may fail
             if (random.nextInt(10) == 0) {
-                mirror = mirror(origin, faulty(target, random)); // it was killed
+                mirror = mirror(origin, faulty(target, random)); // simulate a crash and restart
             }
             if (random.nextInt(4) == 0 && !late.isEmpty()) {
                 late.remove(random.nextInt(late.size())).call();
@@ -126,7 +126,10 @@ final class StreamMirrorTest {
         return new StreamMirror(STREAM, origin.contents(), target, new ByteBudget(1000), NOBODY, false);
     }
 
-    /** What is there is the same at both sides, and no more than what had been there at once at the source. */
+    /**
+     * Asserts that data present on both sides is identical and that each target segment ends at a source append
+     * boundary.
+     */
     private static void compare(SimulatedStream stream, Source origin, Source target) {
         stream.lengths.forEach((segment, lengths) -> {
             Future<Optional<SegmentBounds>> copied = target.bounds(STREAM, segment);
@@ -158,13 +161,13 @@ final class StreamMirrorTest {
                     int fate = random.nextInt(12);
                     if (fate == 0) {
                         late.add(() -> method.invoke(target, arguments));
-                        return Future.failedFuture(new UnavailableException("the question is late"));
+                        return Future.failedFuture(new UnavailableException("request delayed"));
                     }
                     Object answer = method.invoke(target, arguments);
                     if (fate == 1) {
                         late.add(() -> method.invoke(target, arguments));
                     }
-                    return fate == 2 ? Future.failedFuture(new UnavailableException("the answer is lost")) : answer;
+                    return fate == 2 ? Future.failedFuture(new UnavailableException("response lost")) : answer;
                 });
     }
 }

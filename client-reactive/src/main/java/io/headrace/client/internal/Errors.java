@@ -6,13 +6,11 @@ import io.headrace.client.HeadraceException;
 import io.headrace.client.UnavailableException;
 import io.headrace.codecs.name.Names;
 
-/** Makes the errors that users see. */
+/** Factory methods for user-facing exceptions and error messages. */
 public final class Errors {
     private Errors() {}
 
-    /**
-     * Converts a failure of a lower layer into an error of the client's own. An unknown failure counts as temporary.
-     */
+    /** Converts a low-level failure to a {@link HeadraceException}. Unknown failures are treated as transient. */
     public static HeadraceException of(Throwable cause) {
         return cause instanceof HeadraceException known
                 ? known
@@ -20,20 +18,21 @@ public final class Errors {
     }
 
     /**
-     * The message for an invalid name.
+     * Returns the error message for an invalid name.
      *
-     * @param what the kind of object that has the name, such as {@code stream}
+     * @param what the resource type, such as {@code stream}
      */
     public static String badName(String name, String what) {
-        return "\"" + name + "\" cannot be the name of a " + what + ": " + Names.rule(Names.MAX_USER_NAME);
+        return "invalid " + what + " name \"" + name + "\": " + Names.rule(Names.MAX_USER_NAME);
     }
 
-    /** The error for later calls on an object that has failed. It is never retryable: only a new object can help. */
+    /**
+     * Returns the exception for subsequent calls on a failed object. The exception is never retryable, because the
+     * object must be recreated.
+     */
     public static HeadraceException after(HeadraceException cause, String what) {
         return cause.isRetryable()
-                ? new ClosedException(
-                        what + " has failed and cannot be used any more; create a new one: " + cause.getMessage(),
-                        cause)
+                ? new ClosedException(what + " has failed and must be recreated: " + cause.getMessage(), cause)
                 : cause;
     }
 }

@@ -10,10 +10,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /**
- * A part of a listing.
+ * One page of a paginated listing.
  *
- * @param items empty at the end of the listing
- * @param next where the next part begins
+ * @param items the items; empty at the end of the listing
+ * @param next the continuation token for the next page
  */
 public record Page<K, T>(List<T> items, K next) {
     public Page {
@@ -21,10 +21,11 @@ public record Page<K, T>(List<T> items, K next) {
     }
 
     /**
-     * All items of a listing. A page is fetched when the subscriber has taken the one before, and none is kept.
+     * Emits all items of a listing. Each page is fetched after the subscriber has consumed the previous one, and pages
+     * are not retained.
      *
-     * @param first where the first page begins
-     * @param fetch called on the loop
+     * @param first the continuation token for the first page
+     * @param fetch fetches a page; called on the event loop
      */
     public static <K, T> Flowable<T> all(Loop loop, K first, Function<K, Future<Page<K, T>>> fetch) {
         return Flowable.defer(() -> {

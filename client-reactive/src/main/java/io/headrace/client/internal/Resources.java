@@ -23,10 +23,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The objects that everything on one event loop shares.
+ * Resources shared by all client objects on one event loop.
  *
- * @param streams calls of the controller for writers and readers
- * @param producers for each producer that has a writer here, by stream and name: what ends that writer
+ * @param streams the controller calls used by writers and readers
+ * @param producers callbacks that fence this loop's numbered writers, keyed by stream and producer name
  */
 public record Resources(
         Loop loop,
@@ -36,10 +36,10 @@ public record Resources(
         Map<Map.Entry<StreamName, String>, Runnable> producers) {
     private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
 
-    /** Enough for a list of all segments of the largest stream. */
+    /** Large enough to list all segments of the largest possible stream. */
     private static final long MAX_ANSWER_BYTES = 4L << 20;
 
-    /** Those of one client: an object for each loop. Loops can be shared by clients of several clusters. */
+    /** Creates a client's resources, one instance per loop. Clients of different clusters can share the same loops. */
     public static List<Resources> onEach(Loops loops, ClientOptions options) {
         HttpClientOptions calls = new HttpClientOptions()
                 .setProtocolVersion(HttpVersion.HTTP_2)
@@ -52,7 +52,7 @@ public record Resources(
                 .setSsl(options.isEncrypted())
                 .setHostnameVerificationAlgorithm("HTTPS");
         if (options.isEncrypted() && OpenSSLEngineOptions.isAvailable()) {
-            // It takes less processor time than the TLS of the JVM.
+            // OpenSSL uses less CPU than the JDK's TLS implementation.
             data.setSslEngineOptions(new OpenSSLEngineOptions());
         }
         options.trust().ifPresent(file -> {
@@ -60,7 +60,8 @@ public record Resources(
             calls.setTrustOptions(trusted);
             data.setTrustOptions(trusted);
         });
-        // Segment stores ask for tokens, which controllers give.
+        // Segment stores authenticate clients with controller-issued tokens, so only controller calls need the
+        // certificate.
         options.certificate()
                 .ifPresent(file -> calls.setKeyCertOptions(
                         new PemKeyCertOptions().addCertPath(file.toString()).addKeyPath(file.toString())));

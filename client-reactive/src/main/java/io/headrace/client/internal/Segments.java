@@ -27,18 +27,18 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** Finds segments, asks stores about them, and changes what is not appended. On the loop. */
+/** Segment lookups, metadata queries and updates other than appends. Must be called on the event loop. */
 public final class Segments {
     private Segments() {}
 
-    /** Where a segment begins and ends. */
+    /** Fetches a segment's start and end offsets. */
     public static Future<StreamSegmentInfo> info(Resources resources, String segment) {
         return resources
                 .stores()
                 .ask(segment, StreamSegmentInfo.class, (id, token) -> new GetStreamSegmentInfo(id, segment, token));
     }
 
-    /** The value of an attribute of a segment; {@link Long#MIN_VALUE} if it is not set. */
+    /** Fetches a segment attribute, or {@link Long#MIN_VALUE} if the attribute is not set. */
     public static Future<Long> attribute(Resources resources, String segment, UUID attribute) {
         return resources
                 .stores()
@@ -49,7 +49,7 @@ public final class Segments {
                 .map(SegmentAttribute::value);
     }
 
-    /** Sets an attribute of a segment; false if it has not the expected value. */
+    /** Compares and sets a segment attribute. Completes with false if the current value is not {@code expected}. */
     public static Future<Boolean> updateAttribute(
             Resources resources, String segment, UUID attribute, long value, long expected) {
         return resources
@@ -61,7 +61,7 @@ public final class Segments {
                 .map(SegmentAttributeUpdated::success);
     }
 
-    /** Deletes all bytes before an offset. Succeeds also if they are deleted already. */
+    /** Deletes all bytes before {@code offset}. Idempotent. */
     public static Future<Void> truncate(Resources resources, String segment, long offset) {
         return resources
                 .stores()
@@ -71,12 +71,15 @@ public final class Segments {
                         : Future.failedFuture(Stores.refusal(segment, reply)));
     }
 
-    /** The full name of a segment. */
+    /** Returns the qualified segment name. */
     public static String nameOf(StreamName stream, long segmentId) {
         return SegmentName.of(stream.scope(), stream.name(), segmentId).qualified();
     }
 
-    /** Where each of the current segments ends now, by id; of a sealed stream, where each of its last ones has ended. */
+    /**
+     * Fetches the end offsets of the current segments, keyed by segment ID. For a sealed stream, uses the segments of
+     * the final epoch.
+     */
     public static Future<Map<Long, Long>> tails(Resources resources, StreamName stream) {
         return last(resources.streams(), stream).compose(ids -> {
             Map<Long, Long> offsets = new TreeMap<>();
@@ -92,9 +95,9 @@ public final class Segments {
     }
 
     /**
-     * Ids of the segments that a stream has now, or had when it was sealed. For a sealed stream the controller names no
-     * current segments, only those after a cut. After a cut in the newest segment alone, these are all segments of the
-     * last epoch.
+     * Fetches the segment IDs of the latest epoch. The controller returns no current segments for a sealed stream, but
+     * it still lists the segments after a cut. A cut containing only the newest segment yields all segments of the
+     * final epoch.
      */
     private static Future<List<Long>> last(StreamMetadataCalls streams, StreamName stream) {
         return streams.currentSegments(stream).compose(current -> {
@@ -108,11 +111,14 @@ public final class Segments {
         });
     }
 
-    /** The only segment of a stream that has one. {@link ConflictException} if it has more, {@link SealedException} if none. */
+    /**
+     * Fetches the stream's only current segment. Fails with {@link ConflictException} if there are several, or with
+     * {@link SealedException} if the stream is sealed.
+     */
     public static Future<StreamSegment> single(Resources resources, StreamName stream) {
         return resources.streams().currentSegments(stream).compose(current -> {
             if (current.isEmpty()) {
-                return Future.failedFuture(new SealedException("the stream " + stream + " is sealed"));
+                return Future.failedFuture(new SealedException("stream " + stream + " is sealed"));
             }
             return current.size() == 1
                     ? Future.succeededFuture(current.get(0))
@@ -120,7 +126,10 @@ public final class Segments {
         });
     }
 
-    /** Id of the only segment that there is data in, also if the stream is sealed. {@link ConflictException} if it has more. */
+    /**
+     * Fetches the ID of the only segment at the stream's head, even if the stream is sealed. Fails with
+     * {@link ConflictException} if there are several.
+     */
     public static Future<Long> singleAtHead(Resources resources, StreamName stream) {
         return resources
                 .streams()
@@ -131,10 +140,10 @@ public final class Segments {
     }
 
     private static ConflictException notSingle(StreamName stream, int segments) {
-        return new ConflictException("a stream of bytes has one segment, " + stream + " has " + segments);
+        return new ConflictException("a byte stream must have exactly one segment, but " + stream + " has " + segments);
     }
 
-    /** The part of the key space that a segment has, if that is known. */
+    /** Returns the segment's key range, if known. */
     public static Optional<KeyRange> range(StreamSegment segment) {
         return segment.low() >= 0 && segment.low() < segment.high()
                 ? Optional.of(new KeyRange(segment.low(), segment.high()))

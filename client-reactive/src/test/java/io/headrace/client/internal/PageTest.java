@@ -17,7 +17,7 @@ final class PageTest {
         loops.end().toCompletionStage().toCompletableFuture().join();
     }
 
-    /** More than would fit on a stack if each was part of the one before. */
+    /** Uses enough pages to overflow the stack if pagination were recursive. */
     @Test
     void aListingMayHaveAnyNumberOfPages() {
         int pages = 20_000;

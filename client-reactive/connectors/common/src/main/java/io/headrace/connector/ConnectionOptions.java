@@ -13,38 +13,47 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Where the server of a job is, and who the job acts for. Travels with the job to all its processes, and is shown in plans and
- * written into savepoints. So it has no secrets, but names files that have them, which each of these processes must be able to read.
+ * Immutable connection and authentication options for a job. They are serialized to all of the job's processes and
+ * appear in plans and savepoints, so they contain file paths instead of secrets. The files must be readable by every
+ * process.
  *
- * @param controller {@code tcp://host:port}, or {@code tls://host:port} with encryption; several with commas, of one cluster
- * @param user in the server's accounts; empty for nobody
- * @param passwordFile whose first line is his password; needed with a user
- * @param tokenFile whose first line is an access token of an OpenID provider; read anew for each call. Empty if there is none
- * @param trust PEM file with the certificates of authorities that are trusted; empty for those that Java trusts
+ * @param controller comma-separated addresses of one cluster, each {@code tcp://host:port} or {@code tls://host:port}
+ * @param user the username, or empty if password authentication is not used
+ * @param passwordFile a file with the password on its first line; must be set together with {@code user}
+ * @param tokenFile a file with an OpenID access token on its first line, reread for each request; empty if unused
+ * @param trust a PEM file with trusted CA certificates, or empty to use the JVM's default trust store
  */
 public record ConnectionOptions(String controller, String user, String passwordFile, String tokenFile, String trust)
         implements Serializable {
 
-    /** @throws IllegalArgumentException if these settings do not go together, or are no addresses */
+    /**
+     * Validates the options.
+     *
+     * @throws IllegalArgumentException if the options conflict or an address is invalid
+     */
     public ConnectionOptions {
         if (user.isEmpty() != passwordFile.isEmpty()) {
-            throw new IllegalArgumentException("a user and a file with his password are needed together");
+            throw new IllegalArgumentException("user and password file must be set together");
         }
         if (!user.isEmpty() && !tokenFile.isEmpty()) {
-            throw new IllegalArgumentException("there is a user and a file with a token: leave one of them out");
+            throw new IllegalArgumentException("user and token file are mutually exclusive");
         }
         ClientOptions.of(addresses(controller));
     }
 
-    /** For servers that ask for no credentials. */
+    /**
+     * Creates options for a server that does not require authentication.
+     *
+     * @throws IllegalArgumentException if an address is invalid
+     */
     public static ConnectionOptions of(String controller) {
         return new ConnectionOptions(controller, "", "", "", "");
     }
 
     /**
-     * Settings of a client. Reads the password.
+     * Converts these options to client options, reading the password file if one is set.
      *
-     * @throws UncheckedIOException if a file cannot be read on this machine
+     * @throws UncheckedIOException if a file cannot be read on this host
      */
     ClientOptions toClientOptions() {
         ClientOptions options = ClientOptions.of(addresses(controller));
@@ -59,7 +68,10 @@ public record ConnectionOptions(String controller, String user, String passwordF
                 : options.withCredentials(Credentials.accessToken(() -> firstLine(tokenFile)));
     }
 
-    /** The scheme may stand before the first address only, as in the list that a cluster prints. */
+    /**
+     * Parses an address list. Addresses without a scheme inherit the first one's, so the list printed by a cluster is
+     * accepted.
+     */
     private static URI[] addresses(String controller) {
         String first = controller.strip();
         String scheme = first.substring(0, first.indexOf("://") + 1);
@@ -75,7 +87,7 @@ public record ConnectionOptions(String controller, String user, String passwordF
         try {
             return Files.readAllLines(Path.of(file)).stream().findFirst().orElse("");
         } catch (IOException e) {
-            throw new UncheckedIOException("the file " + file + " cannot be read on this machine", e);
+            throw new UncheckedIOException("cannot read file " + file + " on this host", e);
         }
     }
 }

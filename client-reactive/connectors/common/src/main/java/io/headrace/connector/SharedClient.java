@@ -10,9 +10,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A use of the one client that all parts of a job in this JVM have in common. The last one that is closed closes the client.
+ * A reference-counted handle to the client shared by a job's tasks in this JVM. Closing the last handle closes the
+ * client. Thread-safe.
  *
- * <p>Each job has classes of its own in Flink, and so a client of its own.
+ * <p>Flink uses a separate class loader for each job, so each job has its own client.
  */
 public final class SharedClient implements AutoCloseable {
     private static final Map<ConnectionOptions, Entry> CLIENTS = new HashMap<>();
@@ -20,7 +21,7 @@ public final class SharedClient implements AutoCloseable {
     private static final class Entry {
         private final HeadraceClient client;
         private int users;
-        /** Counts when there were none, so that a client that was used again meanwhile is not closed. */
+        /** Incremented whenever the client becomes idle, so that a stale timeout does not close a reused client. */
         private int idleTimes;
 
         Entry(HeadraceClient client) {
@@ -39,15 +40,20 @@ public final class SharedClient implements AutoCloseable {
         this.idle = idle;
     }
 
-    /** A use of the client for a server, which is made if there is none yet. */
+    /**
+     * Acquires a handle, creating the client if necessary. There is no idle timeout.
+     *
+     * @throws java.io.UncheckedIOException if the password file cannot be read
+     */
     public static SharedClient of(ConnectionOptions options) {
         return of(options, Duration.ZERO);
     }
 
     /**
-     * A use of the client for a server.
+     * Acquires a handle, creating the client if necessary.
      *
-     * @param idle for how long the client stays when this was its last use: the next task may need it
+     * @param idle how long to keep the client open for reuse if this is the last handle to be closed
+     * @throws java.io.UncheckedIOException if the password file cannot be read
      */
     public static SharedClient of(ConnectionOptions options, Duration idle) {
         synchronized (CLIENTS) {
@@ -59,8 +65,8 @@ public final class SharedClient implements AutoCloseable {
     }
 
     /**
-     * Closes clients that only stay for the next user. Whoever unloads the classes of a job calls this before: later the threads of
-     * a client would need classes that nobody loads any more.
+     * Closes all idle clients. Must be called before the job's class loader is released, because client threads cannot
+     * load classes after that.
      */
     public static void closeUnused() {
         List<HeadraceClient> unused = new ArrayList<>();
@@ -72,8 +78,8 @@ public final class SharedClient implements AutoCloseable {
     }
 
     /**
-     * The client's threads take over the class loader of this one, which may be that of another job: then they would keep all its
-     * classes, and find other ones than ours.
+     * Connects using the connector's class loader. Client threads inherit the caller's context class loader, which may
+     * belong to another job; they would then leak that job's classes and resolve the wrong ones.
      */
     private static HeadraceClient connect(ConnectionOptions options) {
         Thread thread = Thread.currentThread();
@@ -86,12 +92,12 @@ public final class SharedClient implements AutoCloseable {
         }
     }
 
-    /** The client; only before this is closed. */
+    /** Returns the client, which must not be used after this handle is closed. */
     public HeadraceClient client() {
         return entry.client;
     }
 
-    /** Ends this use; no effect if it has ended. */
+    /** Releases this handle. Idempotent. */
     @Override
     public void close() {
         int idleTime;
@@ -108,7 +114,7 @@ public final class SharedClient implements AutoCloseable {
         if (idle.isZero()) {
             closeAfter(idleTime, Duration.ZERO);
         } else {
-            // Threads that the JVM shares, as for timers, would keep the classes of a job.
+            // Use a dedicated thread: a JVM-wide timer thread would leak the job's class loader.
             Thread waiting = new Thread(() -> closeAfter(idleTime, idle), "headrace-idle-client");
             waiting.setDaemon(true);
             waiting.start();
@@ -122,7 +128,7 @@ public final class SharedClient implements AutoCloseable {
                 try {
                     TimeUnit.NANOSECONDS.timedWait(CLIENTS, left);
                 } catch (InterruptedException e) {
-                    break; // whoever wants this thread to end has no use for the client
+                    break; // treat an interrupt as a request to close now
                 }
             }
             if (!isIdleSince(idleTime)) {
@@ -133,7 +139,10 @@ public final class SharedClient implements AutoCloseable {
         entry.client.close();
     }
 
-    /** Whether nobody has used or closed the client since it became idle for the n-th time. Only with the lock. */
+    /**
+     * Returns whether the client is still open and unused since the given idle generation. The caller must hold the
+     * lock.
+     */
     private boolean isIdleSince(int idleTime) {
         return CLIENTS.get(options) == entry && entry.users == 0 && entry.idleTimes == idleTime;
     }

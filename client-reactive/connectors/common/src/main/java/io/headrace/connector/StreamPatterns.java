@@ -8,15 +8,15 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds streams by a regular expression for {@code scope/stream}. */
+/** Finds streams by matching a regular expression against {@code scope/stream}. */
 public final class StreamPatterns {
     private static final Pattern PLAIN_SCOPE = Pattern.compile("([\\w-]+)/(?![?*{])");
 
     private StreamPatterns() {}
 
     /**
-     * The streams that match now, without the server's own. Scopes are listed only if the pattern does not name one, since that takes
-     * a permission of its own.
+     * Lists the matching streams, excluding internal streams. Listing scopes requires a separate permission, so it is
+     * skipped if the pattern starts with a literal scope.
      */
     public static Flowable<StreamName> find(Administration administration, Pattern pattern) {
         Flowable<String> scopes = onlyScope(pattern.pattern())
@@ -31,13 +31,16 @@ public final class StreamPatterns {
                         && pattern.matcher(stream.toString()).matches());
     }
 
-    /** The scope of all that an expression can match, if that is plain to see. */
+    /** Returns the expression's literal scope prefix, or empty if it may match more than one scope. */
     static Optional<String> onlyScope(String expression) {
         Matcher scope = PLAIN_SCOPE.matcher(expression);
         return scope.lookingAt() && !hasAlternatives(expression) ? Optional.of(scope.group(1)) : Optional.empty();
     }
 
-    /** Outside of groups. Names have no parentheses, so there is no reason to escape one. */
+    /**
+     * Returns whether the expression has a top-level alternation. Escapes are ignored because names cannot contain
+     * parentheses.
+     */
     private static boolean hasAlternatives(String expression) {
         int depth = 0;
         for (int i = 0; i < expression.length(); i++) {

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * What the connectors for Flink and Spark share: how a job says where the server is and who it acts for, which streams a pattern
- * means, and one client for all parts of a job that run in the same JVM. Called by any thread. Knows neither Flink nor Spark.
+ * Code shared by the Flink and Spark connectors: connection and authentication options, stream pattern matching, and a
+ * client shared by a job's tasks within one JVM. Thread-safe. Does not depend on Flink or Spark.
  */
 @NullMarked
 package io.headrace.connector;

@@ -3,7 +3,7 @@ package io.headrace.connector;
 
 import java.time.Duration;
 
-/** What a job does with a client, by classes that are then unloaded. */
+/** Simulates a job that uses a client from a disposable class loader. */
 public final class ClientUse implements Runnable {
     private final String controller;
 

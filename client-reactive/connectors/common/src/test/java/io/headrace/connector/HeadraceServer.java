@@ -17,7 +17,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The packaged server on free ports of the loopback address, in a process of its own that ends with these tests. */
+/**
+ * Runs the packaged server in a child process on free loopback ports. The process is killed when the test JVM exits.
+ */
 public final class HeadraceServer implements AutoCloseable {
     private static final Path LAUNCHER =
             Path.of(System.getProperty("headrace.distribution")).resolve("headrace");
@@ -39,20 +41,20 @@ public final class HeadraceServer implements AutoCloseable {
     /**
      * Starts a server.
      *
-     * @param folder for its data and its log
-     * @param options beside those for data and ports, as on the command line
+     * @param folder the directory for data and logs
+     * @param options additional command-line options, excluding data directory and ports
      */
     public static HeadraceServer start(Path folder, String... options) {
         return new HeadraceServer(folder, List.of(options));
     }
 
-    /** Where clients connect, as they want it said. The same after {@link #restart}. */
+    /** Returns the controller URI, which is stable across {@link #restart}. */
     public String controller() {
         String address = said("controller");
         return address.startsWith("tls://") ? address : "tcp://" + address;
     }
 
-    /** What the line says with which the server got ready, such as {@code trust}, {@code user} or {@code passwordFile}. */
+    /** Returns a field of the server's READY line, such as {@code trust}, {@code user} or {@code passwordFile}. */
     public String said(String name) {
         Matcher matcher = ADDRESS.matcher(ready);
         while (matcher.find()) {
@@ -60,10 +62,10 @@ public final class HeadraceServer implements AutoCloseable {
                 return matcher.group(2);
             }
         }
-        throw new IllegalStateException("no " + name + " in: " + ready);
+        throw new IllegalStateException("field " + name + " not found in: " + ready);
     }
 
-    /** A client of a server with {@code --security on}. */
+    /** Connects as the administrator to a server started with {@code --security on}. */
     public HeadraceClient connectAsAdministrator() throws IOException {
         String password = Files.readString(Path.of(said("passwordFile"))).strip();
         return HeadraceClient.connect(ClientOptions.of(URI.create(controller()))
@@ -71,7 +73,7 @@ public final class HeadraceServer implements AutoCloseable {
                 .withCredentials(Credentials.password(said("user"), password)));
     }
 
-    /** Everything that it has logged. */
+    /** Returns the server log. */
     public String logged() {
         try {
             return Files.readString(log());
@@ -80,18 +82,21 @@ public final class HeadraceServer implements AutoCloseable {
         }
     }
 
-    /** As {@code kill -9}; returns when the process is gone. */
+    /** Sends SIGKILL and waits for the process to exit. */
     public void kill() {
         process.destroyForcibly().onExit().join();
     }
 
-    /** Starts it again after {@link #kill}, with the same data and ports. */
+    /** Restarts the server after {@link #kill}, with the same data and ports. */
     public void restart() {
         process = launch(port("controller"), port("store"), port("http"));
         ready = awaitReady();
     }
 
-    /** Kills it, and starts it again with a clock that is so far ahead. Needs Debian's package {@code libfaketime}. */
+    /**
+     * Kills the server and restarts it with its clock advanced by the given offset. Requires the Debian package
+     * {@code libfaketime}.
+     */
     public void setClock(Duration ahead) {
         kill();
         clockAhead = ahead;
@@ -119,11 +124,11 @@ public final class HeadraceServer implements AutoCloseable {
         command.addAll(options);
         ProcessBuilder builder =
                 new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.appendTo(log().toFile()));
-        // It ends before what C2 compiles would pay.
+        // The process is too short-lived to benefit from C2.
         builder.environment()
                 .put("HEADRACE_JAVA_OPTS", "-Xms64m -Xmx512m -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true");
         if (!clockAhead.isZero()) {
-            // Only the time of day: the JVM's timers need the real monotonic clock.
+            // Fake only the wall clock: JVM timers need the real monotonic clock.
             builder.environment().put("LD_PRELOAD", "/usr/$LIB/faketime/libfaketimeMT.so.1");
             builder.environment().put("FAKETIME", "+" + clockAhead.toSeconds());
             builder.environment().put("FAKETIME_DONT_FAKE_MONOTONIC", "1");
@@ -152,6 +157,6 @@ public final class HeadraceServer implements AutoCloseable {
             throw new UncheckedIOException(e);
         }
         String told = logged().lines().collect(Collectors.joining("\n"));
-        throw new IllegalStateException("the server ended instead of getting ready:\n" + told);
+        throw new IllegalStateException("server exited before becoming ready:\n" + told);
     }
 }

@@ -9,11 +9,11 @@ import io.headrace.client.WriterOptions;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** What is left of a job that is away for long. */
+/** Waits for transaction leases to expire, as they would during a long job outage. */
 public final class Leases {
     private Leases() {}
 
-    /** Waits until each transaction that was begun with such a lease has ended, unless it is prepared, or somebody renews the lease. */
+    /** Waits until all existing transactions with the given lease have expired, except prepared or renewed ones. */
     public static void awaitEnd(HeadraceClient client, StreamName stream, Duration lease) {
         Transaction<String> last = client.writer(
                         stream, Serializers.utf8(), WriterOptions.defaults().withLease(lease))

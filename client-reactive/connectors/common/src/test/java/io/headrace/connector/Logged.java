@@ -9,7 +9,10 @@ import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.AppenderBase;
 import org.slf4j.LoggerFactory;
 
-/** What this process logs until it is closed: all of the connector and its client, and of others what they log by default. */
+/**
+ * Captures this process's log output until closed, at TRACE level for the connector and client and at INFO level
+ * otherwise.
+ */
 public final class Logged implements AutoCloseable {
     private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
     private final Logger ours = (Logger) LoggerFactory.getLogger("io.headrace");
@@ -29,7 +32,7 @@ public final class Logged implements AutoCloseable {
     };
 
     public Logged() {
-        // The console is not to get more than before.
+        // Keep the console at its previous level.
         ThresholdFilter quiet = new ThresholdFilter();
         quiet.setLevel(before.toString());
         quiet.start();
@@ -40,7 +43,7 @@ public final class Logged implements AutoCloseable {
         ours.setLevel(Level.TRACE);
     }
 
-    /** All messages so far, each after its level, and with its exception. */
+    /** Returns the captured messages, with levels and stack traces. */
     public String text() {
         synchronized (text) {
             return text.toString();

@@ -22,7 +22,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 
-/** An OpenID provider in this process: it issues access tokens that allow everything, and publishes its key. */
+/** An in-process OpenID provider that issues full-access tokens and serves its public key. */
 public final class OpenIdProvider implements AutoCloseable {
     private static final String ISSUER = "https://id.test";
 
@@ -47,7 +47,10 @@ public final class OpenIdProvider implements AutoCloseable {
         http.start();
     }
 
-    /** Starts a server with {@code --security on} that takes these tokens beside the password of its administrator. */
+    /**
+     * Starts a server with {@code --security on} that accepts this provider's tokens as well as the administrator
+     * password.
+     */
     public HeadraceServer startServer(Path folder, String... options) throws IOException {
         Path rules = Files.writeString(folder.resolve("oidc-rules"), "role=job:prn::*,READ_UPDATE\n");
         List<String> all = new ArrayList<>(List.of("--security", "on", "--oidc-rules", rules.toString()));
@@ -58,7 +61,7 @@ public final class OpenIdProvider implements AutoCloseable {
         return HeadraceServer.start(folder, all.toArray(new String[0]));
     }
 
-    /** A token that lasts for an hour. */
+    /** Issues a token that is valid for one hour. */
     public String token() throws GeneralSecurityException {
         String head = """
                 {"alg":"RS256","kid":"only","typ":"JWT"}""";

@@ -6,11 +6,11 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.TimeUnit;
 
-/** A server remembers when events came to the second. */
+/** Aligns tests with the one-second resolution of the server's event arrival times. */
 public final class Seconds {
     private Seconds() {}
 
-    /** Waits for the next second, and returns its beginning: it lies between what was written and what will be. */
+    /** Waits for the next second and returns its start, which separates earlier writes from later ones. */
     public static Instant nextSecond() {
         Instant next = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
         Flowable.interval(10, TimeUnit.MILLISECONDS)

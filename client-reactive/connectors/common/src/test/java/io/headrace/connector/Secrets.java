@@ -9,17 +9,17 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.stream.Stream;
 
-/** What to look for where no secret may be, and where. */
+/** Helpers for detecting leaked secrets. */
 public final class Secrets {
     private Secrets() {}
 
-    /** A password and a token, and the password as it is sent to servers. */
+    /** Returns the strings to search for: the password, the token and the Base64-encoded credentials. */
     public static String[] of(String user, String password, String token) {
         byte[] login = (user + ":" + password).getBytes(StandardCharsets.UTF_8);
         return new String[] {password, token, Base64.getEncoder().encodeToString(login)};
     }
 
-    /** The bytes of all files in a folder and below it, each as a character. A job that has just ended may still delete some. */
+    /** Reads all files under a path as ISO-8859-1. Ignores files that a terminating job deletes concurrently. */
     public static String contents(Path place) throws IOException {
         try {
             if (!Files.isDirectory(place)) {

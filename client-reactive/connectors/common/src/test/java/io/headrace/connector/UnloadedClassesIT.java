@@ -15,7 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Flink loads the classes of each job anew. Nothing may keep them when the job is over. */
+/** Verifies that the client does not leak Flink's per-job class loader. */
 final class UnloadedClassesIT {
     private static final int SECONDS = 30;
 

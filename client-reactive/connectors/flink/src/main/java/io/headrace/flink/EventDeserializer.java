@@ -8,18 +8,20 @@ import org.apache.flink.api.java.typeutils.ResultTypeQueryable;
 import org.apache.flink.util.Collector;
 
 /**
- * Makes a job's records from events, if more than the event's value is of interest. Each subtask has its own, and calls it in the
- * thread of its task.
+ * Converts events to records, with access to event metadata as well as the payload. Each subtask has its own instance
+ * and calls it on the task thread, so implementations need not be thread-safe.
+ *
+ * @param <T> the record type
  */
 public interface EventDeserializer<T> extends Serializable, ResultTypeQueryable<T> {
 
-    /** Called once, before the first event. */
+    /** Initializes the deserializer. Called once, before the first event. An exception fails the task. */
     default void open(DeserializationSchema.InitializationContext context) throws Exception {}
 
     /**
-     * Passes on what an event is to the job: any number of records. A null is left out.
+     * Deserializes an event into zero or more records. Null records are dropped.
      *
-     * @throws IOException if it cannot be read, which fails the job
+     * @throws IOException if the event cannot be deserialized; this fails the job
      */
     void deserialize(RawEvent event, Collector<T> records) throws IOException;
 }

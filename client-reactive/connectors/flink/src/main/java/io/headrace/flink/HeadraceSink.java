@@ -26,7 +26,7 @@ import org.apache.flink.streaming.api.lineage.LineageVertex;
 import org.apache.flink.streaming.api.lineage.LineageVertexProvider;
 
 /**
- * Writes the elements of a job as events of a stream.
+ * A Flink sink that writes elements to a stream as events.
  *
  * <pre>{@code
  * orders.sinkTo(HeadraceSink.<String>builder()
@@ -39,8 +39,13 @@ import org.apache.flink.streaming.api.lineage.LineageVertexProvider;
  *     .uid("orders");
  * }</pre>
  *
- * <p>Events with the same routing key that come from the same subtask are stored in their order. With {@link
- * DeliveryGuarantee#EXACTLY_ONCE} readers see them when a checkpoint is complete, otherwise at once.
+ * <p>Events from one subtask with the same routing key are stored in order. With
+ * {@link DeliveryGuarantee#EXACTLY_ONCE}, they become visible when a checkpoint completes; otherwise they are visible
+ * immediately.
+ *
+ * <p>The serializer and routing functions run on the task thread. A failed write fails the job.
+ *
+ * @param <T> the element type
  */
 public final class HeadraceSink<T>
         implements Sink<T>,
@@ -57,43 +62,43 @@ public final class HeadraceSink<T>
         this.encoder = encoder;
     }
 
-    /** Begins to describe a sink for elements of type {@code T}. */
+    /** Returns a new builder for a sink of {@code T} elements. */
     public static <T> HeadraceSinkBuilder<T> builder() {
         return new HeadraceSinkBuilder<>();
     }
 
-    /** Called by Flink. */
+    /** Creates a subtask's writer. Called by Flink. */
     @Override
     public EventsWriter<T> createWriter(WriterInitContext context) throws IOException {
         return restoreWriter(context, List.of());
     }
 
-    /** Called by Flink. */
+    /** Restores a subtask's writer from checkpointed state. Called by Flink. */
     @Override
     public EventsWriter<T> restoreWriter(WriterInitContext context, Collection<WrittenStream> state)
             throws IOException {
         return new EventsWriter<>(options, encoder, context, state);
     }
 
-    /** Called by Flink. */
+    /** Returns the serializer for writer state. Called by Flink. */
     @Override
     public SimpleVersionedSerializer<WrittenStream> getWriterStateSerializer() {
         return new WrittenStreamSerializer();
     }
 
-    /** Called by Flink. */
+    /** Creates the transaction committer. Called by Flink. */
     @Override
     public Committer<PreparedTransaction> createCommitter(CommitterInitContext context) {
         return new TransactionCommitter(options);
     }
 
-    /** Called by Flink. */
+    /** Returns the serializer for prepared transactions. Called by Flink. */
     @Override
     public SimpleVersionedSerializer<PreparedTransaction> getCommittableSerializer() {
         return new PreparedTransactionSerializer();
     }
 
-    /** The stream, for tools that show where data comes from and goes to. */
+    /** Returns lineage information for the default stream. */
     @Override
     public LineageVertex getLineageVertex() {
         String cluster = options.connection().controller().replaceAll("t(cp|ls)://", "");

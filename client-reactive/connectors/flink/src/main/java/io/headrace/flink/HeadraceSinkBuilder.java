@@ -11,7 +11,12 @@ import org.apache.flink.connector.base.DeliveryGuarantee;
 import org.apache.flink.util.function.SerializableFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Settings of a {@link HeadraceSink}. Needed are a controller, a stream, and a serializer. */
+/**
+ * Builds a {@link HeadraceSink}. A controller, a stream and a serializer are required. Values are validated by
+ * {@link #build}. Not thread-safe.
+ *
+ * @param <T> the element type
+ */
 public final class HeadraceSinkBuilder<T> {
     private String controller = "";
     private String user = "";
@@ -31,16 +36,23 @@ public final class HeadraceSinkBuilder<T> {
 
     HeadraceSinkBuilder() {}
 
-    /** {@code tcp://host:port}, or {@code tls://host:port} with encryption; several of one cluster with commas. */
+    /**
+     * Sets the controller addresses. Required.
+     *
+     * @param addresses comma-separated addresses of one cluster, each {@code tcp://host:port} or
+     *     {@code tls://host:port}
+     */
     public HeadraceSinkBuilder<T> controller(String addresses) {
         this.controller = addresses;
         return this;
     }
 
     /**
-     * Who the job acts for.
+     * Enables password authentication. Cannot be combined with {@link #tokenFile(String)}.
      *
-     * @param file has the password in its first line; each process of the job reads it, so the job itself has no secret
+     * @param user the username
+     * @param file a file with the password on its first line. Each of the job's processes reads it locally, so the
+     *     password is not serialized with the job.
      */
     public HeadraceSinkBuilder<T> user(String user, String file) {
         this.user = user;
@@ -48,82 +60,107 @@ public final class HeadraceSinkBuilder<T> {
         return this;
     }
 
-    /** A file with an access token of an OpenID provider in its first line, in place of a user. Renewed tokens are noticed. */
+    /**
+     * Enables authentication with an OpenID access token. Cannot be combined with {@link #user(String, String)}.
+     *
+     * @param file a file with the token on its first line, available on every host. It is reread for each request, so
+     *     the token can be rotated.
+     */
     public HeadraceSinkBuilder<T> tokenFile(String file) {
         this.tokenFile = file;
         return this;
     }
 
-    /** A PEM file with the certificates that are trusted at {@code tls} addresses. Without it those that Java trusts. */
+    /**
+     * Sets the PEM file with the CA certificates to trust for {@code tls} addresses. Defaults to the JVM's trust store.
+     */
     public HeadraceSinkBuilder<T> trust(String pemFile) {
         this.trust = pemFile;
         return this;
     }
 
-    /** The stream, as {@code scope/stream}. It must exist. */
+    /** Sets the default target stream, as {@code scope/stream}. Required. The stream must exist. */
     public HeadraceSinkBuilder<T> stream(String scopedName) {
         this.stream = scopedName;
         return this;
     }
 
-    /** Another stream for some elements; null for those that go to the usual one. */
+    /**
+     * Sets a function that selects each element's target stream. It runs on the task thread and returns
+     * {@code scope/stream}, or null for the default stream.
+     */
     public HeadraceSinkBuilder<T> streamOf(SerializableFunction<T, @Nullable String> other) {
         this.streamOf = other;
         return this;
     }
 
-    /** Makes the bytes of an event, at most 8 MiB with {@link DeliveryGuarantee#EXACTLY_ONCE}. */
+    /**
+     * Sets the event serializer. Required. The job fails if the serializer returns null or, with
+     * {@link DeliveryGuarantee#EXACTLY_ONCE}, more than 8 MiB.
+     */
     public HeadraceSinkBuilder<T> serializer(SerializationSchema<T> schema) {
         this.serializer = schema;
         return this;
     }
 
-    /** What events have in common that are to stay in order, such as a customer. Without it, or if it is null, there is no order. */
+    /**
+     * Sets a function that extracts the routing key, such as a customer ID. It runs on the task thread. Events from one
+     * subtask with the same key are stored in order. Events are unordered if the function is not set or returns null.
+     */
     public HeadraceSinkBuilder<T> routingKey(SerializableFunction<T, @Nullable String> key) {
         this.routingKey = key;
         return this;
     }
 
-    /** What failures may do to events. At least once, unless something else is set. */
+    /** Sets the delivery guarantee. Defaults to {@link DeliveryGuarantee#AT_LEAST_ONCE}. */
     public HeadraceSinkBuilder<T> deliveryGuarantee(DeliveryGuarantee other) {
         this.guarantee = other;
         return this;
     }
 
     /**
-     * A name for this sink where the server lists transactions and writers. No other sink may have it at the same time: what a
-     * sink of the same name has left behind is removed when this one starts. Without it, the name is made of the ids of the job
-     * and the operator.
+     * Sets the name that identifies this sink's transactions and writers on the server. It must be unique among running
+     * sinks, because a starting sink aborts transactions left under the same name. By default, the name is derived from
+     * the job and operator IDs.
+     *
+     * @param unique up to 200 letters, digits, dots and hyphens
      */
     public HeadraceSinkBuilder<T> name(String unique) {
         this.name = unique;
         return this;
     }
 
-    /** How long an event may take to become durable, such as while no server answers. Then the job fails. 10 minutes if not set. */
+    /**
+     * Sets the maximum time for an event to become durable, for example during a server outage. A timeout fails the
+     * job. Must be at least 1 ms; defaults to 10 minutes.
+     */
     public HeadraceSinkBuilder<T> deadline(Duration limit) {
         this.deadline = limit;
         return this;
     }
 
     /**
-     * How long transactions outlive a job that has failed, if the server cannot keep prepared ones for ever. Servers refuse what
-     * is above their own limit, which is 10 minutes unless they were told otherwise. 10 minutes if not set.
+     * Sets how long transactions stay open after a job failure on servers that do not support prepared transactions.
+     * Must be between 10 seconds and 30 days; defaults to 10 minutes. The server rejects leases above its own limit,
+     * which also defaults to 10 minutes.
      */
     public HeadraceSinkBuilder<T> transactionLease(Duration limit) {
         this.lease = limit;
         return this;
     }
 
-    /** How much each subtask may have sent that is not durable yet. It waits when there is more. 16 MiB if not set. */
+    /**
+     * Sets the per-subtask limit on bytes that are sent but not yet durable. The subtask blocks at the limit, although
+     * one event is always allowed in flight. Must be positive; defaults to 16 MiB.
+     */
     public HeadraceSinkBuilder<T> maxBytesInFlight(long bytes) {
         this.maxBytesInFlight = bytes;
         return this;
     }
 
     /**
-     * Whether a job stops if a transaction is gone that it has to commit, and with it the events. Otherwise it logs that, and
-     * goes on. True if not set.
+     * Sets whether the job fails if a transaction and its events are lost before the commit. If false, the job logs an
+     * error and continues. Defaults to true.
      */
     public HeadraceSinkBuilder<T> failOnLostTransaction(boolean fail) {
         this.failOnLostTransaction = fail;
@@ -131,16 +168,16 @@ public final class HeadraceSinkBuilder<T> {
     }
 
     /**
-     * The sink.
+     * Builds the sink. Does not connect to the server.
      *
-     * @throws IllegalArgumentException if a setting is missing or wrong
+     * @throws IllegalArgumentException if a setting is missing or invalid
      */
     public HeadraceSink<T> build() {
         if (controller.isEmpty()) {
-            throw new IllegalArgumentException("a sink needs a controller, such as tcp://127.0.0.1:9090");
+            throw new IllegalArgumentException("controller(...) is required, for example tcp://127.0.0.1:9090");
         }
         if (serializer == null) {
-            throw new IllegalArgumentException("a sink needs a serializer");
+            throw new IllegalArgumentException("serializer(...) is required");
         }
         var unused = StreamName.of(stream);
         var options = new SinkOptions(

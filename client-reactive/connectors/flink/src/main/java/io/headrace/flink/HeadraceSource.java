@@ -26,8 +26,8 @@ import org.apache.flink.streaming.api.lineage.LineageVertexProvider;
 import org.apache.flink.util.UserCodeClassLoader;
 
 /**
- * Reads streams in a job: each event once, as far as the job goes on from its checkpoints, and the events of a routing key in the
- * order in which they were written, however often the streams are scaled.
+ * A Flink source that reads one or more streams. Events are read exactly once with respect to checkpoints, and in write
+ * order for each routing key, even across scaling.
  *
  * <pre>{@code
  * HeadraceSource<String> orders = HeadraceSource.<String>builder()
@@ -38,7 +38,10 @@ import org.apache.flink.util.UserCodeClassLoader;
  * env.fromSource(orders, WatermarkStrategy.noWatermarks(), "orders").uid("orders");
  * }</pre>
  *
- * <p>Subtasks share the segments of the streams, so more subtasks than segments are of no use. The server keeps nothing of a job.
+ * <p>Each segment is read by one subtask, so parallelism above the segment count has no benefit. The server stores no
+ * job state. The deserializer runs on the task thread.
+ *
+ * @param <T> the record type
  */
 public final class HeadraceSource<T>
         implements Source<T, SegmentSplit, SourceState>,
@@ -55,7 +58,7 @@ public final class HeadraceSource<T>
         this.deserializer = deserializer;
     }
 
-    /** Begins to describe a source of records of type {@code T}. */
+    /** Returns a new builder for a source of {@code T} records. */
     public static <T> HeadraceSourceBuilder<T> builder() {
         return new HeadraceSourceBuilder<>();
     }

@@ -15,7 +15,12 @@ import java.util.regex.PatternSyntaxException;
 import org.apache.flink.api.common.serialization.DeserializationSchema;
 import org.jspecify.annotations.Nullable;
 
-/** Settings of a {@link HeadraceSource}. Needed are a controller, the streams, and a deserializer. */
+/**
+ * Builds a {@link HeadraceSource}. A controller, a deserializer, and either streams or a stream pattern are required.
+ * Values are validated by {@link #build}. Not thread-safe.
+ *
+ * @param <T> the record type
+ */
 public final class HeadraceSourceBuilder<T> {
     private static final Duration DISCOVERY_INTERVAL = Duration.ofMinutes(1);
 
@@ -37,16 +42,22 @@ public final class HeadraceSourceBuilder<T> {
 
     HeadraceSourceBuilder() {}
 
-    /** Where the server is: {@code tcp://host:port}, or {@code tls://host:port} with encryption; several with commas, of one cluster. */
+    /**
+     * Sets the controller addresses. Required.
+     *
+     * @param addresses comma-separated addresses of one cluster, each {@code tcp://host:port} or
+     *     {@code tls://host:port}
+     */
     public HeadraceSourceBuilder<T> controller(String addresses) {
         controller = addresses;
         return this;
     }
 
     /**
-     * Who the job acts for, if the server asks for that.
+     * Enables password authentication. Cannot be combined with {@link #tokenFile(String)}.
      *
-     * @param file whose first line is his password; on each machine where the job may run
+     * @param name the username
+     * @param file a file with the password on its first line, available on every host that may run the job
      */
     public HeadraceSourceBuilder<T> user(String name, String file) {
         user = name;
@@ -54,77 +65,94 @@ public final class HeadraceSourceBuilder<T> {
         return this;
     }
 
-    /** A file whose first line is an access token of an OpenID provider, in place of a user. It is read anew for each call. */
+    /**
+     * Enables authentication with an OpenID access token. Cannot be combined with {@link #user(String, String)}.
+     *
+     * @param file a file with the token on its first line, available on every host. It is reread for each request, so
+     *     the token can be rotated.
+     */
     public HeadraceSourceBuilder<T> tokenFile(String file) {
         tokenFile = file;
         return this;
     }
 
-    /** A PEM file with the certificates of authorities that are trusted; without it, those that Java trusts. */
+    /**
+     * Sets the PEM file with the CA certificates to trust for {@code tls} addresses. Defaults to the JVM's trust store.
+     */
     public HeadraceSourceBuilder<T> trust(String pemFile) {
         trust = pemFile;
         return this;
     }
 
-    /** The streams to read, each as {@code scope/stream}. */
+    /**
+     * Sets the streams to read, each as {@code scope/stream}. Cannot be combined with {@link #streamPattern(String)}.
+     */
     public HeadraceSourceBuilder<T> streams(String... names) {
         streams = List.of(names);
         return this;
     }
 
     /**
-     * Reads all streams whose {@code scope/stream} matches a regular expression. One that appears while the job runs is read from
-     * its beginning, see {@link #discoveryInterval}.
+     * Subscribes to all streams whose {@code scope/stream} name matches a regular expression. Streams created while the
+     * job is running are read from the beginning; see {@link #discoveryInterval(Duration)}.
      */
     public HeadraceSourceBuilder<T> streamPattern(String expression) {
         streamPattern = expression;
         return this;
     }
 
-    /** Where to begin; without this at the oldest data. */
+    /** Sets the starting position. Defaults to {@link StartingPosition#earliest()}. */
     public HeadraceSourceBuilder<T> startingAt(StartingPosition position) {
         start = position;
         return this;
     }
 
-    /** Where to end; without this the job goes on for ever. */
+    /** Sets the stopping position, which makes the source bounded. By default, the source is unbounded. */
     public HeadraceSourceBuilder<T> boundedBy(StoppingPosition position) {
         end = position;
         return this;
     }
 
-    /** Reads the values of events by one of Flink's formats. */
+    /** Sets a Flink schema that deserializes event payloads. A deserialization error fails the job. */
     public HeadraceSourceBuilder<T> deserializer(DeserializationSchema<T> format) {
         deserializer = new ValueDeserializer<>(format);
         return this;
     }
 
-    /** Reads events with their streams and places. */
+    /**
+     * Sets a deserializer that also has access to each event's stream and position. A deserialization error fails the
+     * job.
+     */
     public HeadraceSourceBuilder<T> deserializer(EventDeserializer<T> events) {
         deserializer = events;
         return this;
     }
 
     /**
-     * What to do if data was deleted before the job had read it, because retention was faster: fail, which is the default, or go on
-     * behind it. The metric {@code truncatedBytes} counts what was skipped.
+     * Sets whether the job fails if retention deletes unread data. Defaults to true. If false, the source skips the
+     * missing data and counts it in the {@code truncatedBytes} and {@code truncatedSegments} metrics.
      */
     public HeadraceSourceBuilder<T> failOnDataLoss(boolean fail) {
         failOnDataLoss = fail;
         return this;
     }
 
-    /** How often to look for new streams of the pattern, and whether a sealed stream was deleted and created again; one minute by default, zero for never. */
+    /**
+     * Sets how often to check for new streams that match the pattern, and for sealed streams that were deleted and
+     * recreated. Must not be negative; zero disables discovery. Defaults to one minute.
+     */
     public HeadraceSourceBuilder<T> discoveryInterval(Duration interval) {
         discoveryInterval = interval;
         return this;
     }
 
     /**
-     * How long a segment may wait for a checkpoint when several subtasks have read what came before, as after a merge. Before that
-     * checkpoint their last events may still be on their way through the job, and newer ones of the same keys could overtake them. The
-     * source asks for that checkpoint at once. One minute by default. Zero for no wait, which is the default of bounded jobs that take no
-     * checkpoints.
+     * Sets the maximum time that a segment waits for a checkpoint if its predecessors were read by different subtasks,
+     * as after a merge. Until the checkpoint completes, the predecessors' last events may still be in flight and could
+     * be overtaken by newer events with the same key. The source triggers the checkpoint immediately.
+     *
+     * <p>Must not be negative; zero disables the wait. Defaults to one minute, or to zero for bounded jobs without
+     * checkpointing.
      */
     public HeadraceSourceBuilder<T> handOverWait(Duration longest) {
         handOverWait = longest;
@@ -132,8 +160,8 @@ public final class HeadraceSourceBuilder<T> {
     }
 
     /**
-     * Whether the source emits watermarks by the times that writers have noted in the stream; not by default. Use it with {@code
-     * WatermarkStrategy.noWatermarks()}.
+     * Sets whether the source emits watermarks based on the times that writers report through {@code noteTime}.
+     * Defaults to false. Use with {@code WatermarkStrategy.noWatermarks()}.
      */
     public HeadraceSourceBuilder<T> watermarksFromWriters(boolean emit) {
         watermarksFromWriters = emit;
@@ -141,10 +169,11 @@ public final class HeadraceSourceBuilder<T> {
     }
 
     /**
-     * Keeps retention from deleting what the job has not read: with each checkpoint it tells this reader group how far it is. Nobody
-     * may read with the group, and the group outlives the job.
+     * Sets a reader group that protects unread data from retention. The source reports its position to the group after
+     * each checkpoint; a failed report is only logged. The group must have no readers and is not deleted when the job
+     * ends.
      *
-     * @param group {@code scope/name} of a group that exists, has the streams, and holds back their retention
+     * @param group the {@code scope/name} of an existing group that includes the streams and has retention enabled
      */
     public HeadraceSourceBuilder<T> retentionGroup(String group) {
         retentionGroup = group;
@@ -152,21 +181,22 @@ public final class HeadraceSourceBuilder<T> {
     }
 
     /**
-     * The source.
+     * Builds the source. Does not connect to the server.
      *
-     * @throws IllegalArgumentException if something is missing, or does not go together
+     * @throws IllegalArgumentException if settings are missing, invalid or conflicting
      */
     public HeadraceSource<T> build() {
         EventDeserializer<T> events = deserializer;
         if (events == null) {
-            throw new IllegalArgumentException("a source needs deserializer(...), such as new SimpleStringSchema()");
+            throw new IllegalArgumentException("deserializer(...) is required, for example new SimpleStringSchema()");
         }
         if (controller.isBlank()) {
-            throw new IllegalArgumentException("a source needs controller(...), such as tcp://127.0.0.1:9090");
+            throw new IllegalArgumentException("controller(...) is required, for example tcp://127.0.0.1:9090");
         }
         checkStreams();
         if (discoveryInterval.isNegative() || (handOverWait != null && handOverWait.isNegative())) {
-            throw new IllegalArgumentException("discoveryInterval and handOverWait must not be negative");
+            throw new IllegalArgumentException("discoveryInterval and handOverWait must not be negative, got "
+                    + discoveryInterval + " and " + handOverWait);
         }
         ConnectionOptions connection = new ConnectionOptions(controller, user, passwordFile, tokenFile, trust);
         SourceSettings settings = new SourceSettings(
@@ -185,12 +215,13 @@ public final class HeadraceSourceBuilder<T> {
 
     private void checkStreams() {
         if (streams.isEmpty() == streamPattern.isEmpty()) {
-            throw new IllegalArgumentException("a source needs either streams(...) or streamPattern(...)");
+            throw new IllegalArgumentException("set either streams(...) or streamPattern(...), but not both");
         }
         try {
             Pattern.compile(streamPattern);
         } catch (PatternSyntaxException e) {
-            throw new IllegalArgumentException("streamPattern(...) is no regular expression: " + e.getMessage(), e);
+            throw new IllegalArgumentException(
+                    "streamPattern(...) is not a valid regular expression: " + e.getMessage(), e);
         }
         streams.forEach(StreamName::of);
         if (start instanceof StartingPosition.Cuts cuts) {
@@ -207,12 +238,12 @@ public final class HeadraceSourceBuilder<T> {
             missing.removeAll(checkCuts(cuts.cuts(), "boundedBy"));
             if (!missing.isEmpty()) {
                 throw new IllegalArgumentException(
-                        "boundedBy(...) needs a cut for each stream; there is none for " + missing);
+                        "boundedBy(...) requires a stream cut for every stream; missing cuts for " + missing);
             }
         }
     }
 
-    /** The streams that the cuts are of. */
+    /** Validates the stream cuts and returns their stream names. */
     private List<String> checkCuts(List<String> cuts, String option) {
         List<String> cutStreams = new ArrayList<>();
         for (String cut : cuts) {
@@ -220,10 +251,10 @@ public final class HeadraceSourceBuilder<T> {
         }
         if (!streams.isEmpty() && !streams.containsAll(cutStreams)) {
             throw new IllegalArgumentException(
-                    option + "(...) has cuts of " + cutStreams + ", but the streams to read are " + streams);
+                    option + "(...) has stream cuts for " + cutStreams + ", but the configured streams are " + streams);
         }
         if (new TreeSet<>(cutStreams).size() < cutStreams.size()) {
-            throw new IllegalArgumentException(option + "(...) has more than one cut of a stream: " + cutStreams);
+            throw new IllegalArgumentException(option + "(...) has multiple cuts for the same stream: " + cutStreams);
         }
         return cutStreams;
     }

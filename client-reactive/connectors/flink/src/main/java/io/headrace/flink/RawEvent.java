@@ -1,21 +1,27 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-/** An event as it is stored. The stream keeps neither its routing key nor a time. */
+/**
+ * A serialized event and its position, as passed to an {@link EventDeserializer} on the task thread. Routing keys and
+ * timestamps are not stored with events.
+ */
 public interface RawEvent {
 
-    /** What was written. The array is the receiver's to keep and to change. */
+    /** Returns the payload. The caller may retain and modify the array. */
     byte[] value();
 
-    /** {@code scope/stream}. */
+    /** Returns the stream name as {@code scope/stream}. */
     String stream();
 
-    /** Id of the segment: the epoch in which it was made (upper 32 bits) and its number (lower 32 bits). */
+    /** Returns the segment ID: the creation epoch in the upper 32 bits and the segment number in the lower 32 bits. */
     long segment();
 
-    /** Where the event begins in its segment, in bytes. */
+    /** Returns the event's start offset in its segment, in bytes. */
     long offset();
 
-    /** The permanent address of the event, in the binary form that all clients share. Made anew by each call. */
+    /**
+     * Returns the event pointer, a permanent reference to the event, in the binary format used by all clients. Each
+     * call allocates a new array.
+     */
     byte[] pointer();
 }

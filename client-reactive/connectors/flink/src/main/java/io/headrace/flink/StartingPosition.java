@@ -6,44 +6,44 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Where a job begins to read, if it is not restored from a savepoint or checkpoint. It is looked up once, when the job starts;
- * from then on checkpoints say where to go on.
+ * The position at which a source starts reading, unless it is restored from a savepoint or checkpoint. The position is
+ * resolved once, at job start; a failed lookup fails the job. Instances are immutable.
  */
 public sealed interface StartingPosition extends Serializable {
 
-    /** At the oldest data that is left. */
+    /** Starts at the oldest retained data. */
     static StartingPosition earliest() {
         return new Earliest();
     }
 
-    /** At the present end: only events that are written from now on. */
+    /** Starts at the tail, so that only events written after the job starts are read. */
     static StartingPosition latest() {
         return new Latest();
     }
 
     /**
-     * At the first event that the server got at this time or later, whatever times writers have noted. Exact to the second where
-     * data is new; of old data, some that is older comes, too.
+     * Starts at the first event that the server received at or after the given time, regardless of writer-reported
+     * times. The resolution is one second for recent data. For older data, some earlier events may be included.
      */
     static StartingPosition time(Instant time) {
         return new Time(time);
     }
 
     /**
-     * At stream cuts in the text form that all clients share, and that the job logs with each checkpoint. A stream without a cut
-     * begins at its oldest data.
+     * Starts at the given stream cuts. Streams without a cut start at the oldest retained data.
      *
-     * @param cuts one for a stream at most
+     * @param cuts at most one cut per stream, in the text format used by all clients and logged at each checkpoint;
+     *     validated by {@link HeadraceSourceBuilder#build}
      */
     static StartingPosition cuts(String... cuts) {
         return new Cuts(List.of(cuts));
     }
 
     /**
-     * Where the readers of a reader group would go on. A stream that the group does not read begins at its oldest data. The group
-     * stays as it is.
+     * Starts at the position from which a reader group would resume. Streams that are not in the group start at the
+     * oldest retained data. The group is not modified.
      *
-     * @param group {@code scope/name}
+     * @param group the group name as {@code scope/name}
      */
     static StartingPosition group(String group) {
         return new Group(group);

@@ -5,23 +5,29 @@ import java.io.Serializable;
 import java.time.Instant;
 import java.util.List;
 
-/** Where a bounded job ends. It is looked up once, when the job starts. */
+/**
+ * The position at which a bounded source stops reading. The position is resolved once, at job start; a failed lookup
+ * fails the job. Instances are immutable.
+ */
 public sealed interface StoppingPosition extends Serializable {
 
-    /** At what is the end when the job starts. */
+    /** Stops at the tail as of job start. */
     static StoppingPosition latest() {
         return new Latest();
     }
 
-    /** Before the first event that the server got at this time or later; if the time is still to come, as {@link #latest}. */
+    /**
+     * Stops before the first event that the server received at or after the given time. A time in the future is
+     * equivalent to {@link #latest}.
+     */
     static StoppingPosition time(Instant time) {
         return new Time(time);
     }
 
     /**
-     * At stream cuts in their text form.
+     * Stops at the given stream cuts.
      *
-     * @param cuts one for each stream
+     * @param cuts exactly one cut per stream, in text format; validated by {@link HeadraceSourceBuilder#build}
      */
     static StoppingPosition cuts(String... cuts) {
         return new Cuts(List.of(cuts));

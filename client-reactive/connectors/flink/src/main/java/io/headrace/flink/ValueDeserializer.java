@@ -6,7 +6,7 @@ import org.apache.flink.api.common.serialization.DeserializationSchema;
 import org.apache.flink.api.common.typeinfo.TypeInformation;
 import org.apache.flink.util.Collector;
 
-/** Reads the values of events by one of Flink's own formats. */
+/** Deserializes event payloads with a Flink {@link DeserializationSchema}. */
 final class ValueDeserializer<T> implements EventDeserializer<T> {
     private static final long serialVersionUID = 1L;
 

@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
-/** Streams as sources and sinks of jobs in Flink: what programs use. Runs wherever Flink calls it; see the packages below. */
+/**
+ * The public API of the Flink connector: {@link io.headrace.flink.HeadraceSource} and
+ * {@link io.headrace.flink.HeadraceSink}. Runs on Flink's threads; see the subpackages for details.
+ */
 @NullMarked
 package io.headrace.flink;
 

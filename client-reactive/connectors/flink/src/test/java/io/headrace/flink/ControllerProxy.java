@@ -9,7 +9,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 
-/** Stands between a source and the controller: tells when that is asked about a stream, and can keep the questions from it. */
+/** A proxy between a source and the controller that detects, and optionally delays, requests for one stream. */
 final class ControllerProxy implements AutoCloseable {
     private final Vertx vertx = Vertx.vertx();
     private final NetClient client = vertx.createNetClient();
@@ -19,7 +19,11 @@ final class ControllerProxy implements AutoCloseable {
     private volatile CompletableFuture<Boolean> released = CompletableFuture.completedFuture(true);
     private volatile boolean wasAsked;
 
-    /** @param stream its name without the scope */
+    /**
+     * Starts the proxy.
+     *
+     * @param stream the stream name without its scope
+     */
     ControllerProxy(String controller, String stream) {
         this.controller = URI.create(controller);
         this.stream = stream;
@@ -56,7 +60,7 @@ final class ControllerProxy implements AutoCloseable {
         }
     }
 
-    /** Forgets the questions so far. */
+    /** Resets {@link #wasAsked()}. */
     void watch() {
         wasAsked = false;
     }
@@ -65,7 +69,7 @@ final class ControllerProxy implements AutoCloseable {
         return wasAsked;
     }
 
-    /** From now on questions wait. */
+    /** Delays requests until {@link #release} is called. */
     void hold() {
         released = new CompletableFuture<>();
     }

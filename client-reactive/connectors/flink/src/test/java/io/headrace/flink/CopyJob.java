@@ -16,16 +16,16 @@ import org.apache.flink.core.execution.JobClient;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
 /**
- * Copies events {@code key/number} from one stream to another, exactly once. Arguments: host and port of the JobManager, controller,
- * source, target, subtasks, a file that kills the process that finds it, a checkpoint to begin with or {@code -}, the controller for
- * the source, and a file that slows down the events of the key {@value #SLOW} for as long as it is there.
+ * Copies {@code key/number} events between streams exactly once. Arguments: JobManager host and port, controller,
+ * source, target, parallelism, a marker file that triggers a crash, the checkpoint to restore or {@code -}, the
+ * source's controller, and a marker file that throttles events with key {@value #SLOW}.
  */
 final class CopyJob {
     static final String SLOW = "slow";
 
     private CopyJob() {}
 
-    /** Holds up the subtask of the source, but not its checkpoints. */
+    /** Slows down the source subtask without blocking its checkpoints. */
     private record Brake(String file) implements MapFunction<String, String> {
         @Override
         public String map(String event) {
@@ -36,7 +36,7 @@ final class CopyJob {
         }
     }
 
-    /** Dies as if by {@code kill -9}, if a file is there, and takes that along. */
+    /** Deletes the marker file and halts the JVM if the file exists, simulating {@code kill -9}. */
     private record Mortal(String file) implements MapFunction<String, String> {
         @Override
         public String map(String event) throws IOException {

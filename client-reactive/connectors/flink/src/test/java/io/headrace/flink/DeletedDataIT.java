@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.flink.core.execution.JobClient;
 import org.junit.jupiter.api.Test;
 
-/** Jobs whose streams are truncated, sealed and deleted. */
+/** Tests the source with truncated, sealed and deleted streams. */
 final class DeletedDataIT extends SourceJobs {
 
     @Test
@@ -48,7 +48,7 @@ final class DeletedDataIT extends SourceJobs {
         JobClient failing = start(source(stream), 1, savepoint);
         assertThatThrownBy(() -> failing.getJobExecutionResult().get())
                 .rootCause()
-                .hasMessageContaining("was deleted before the job has read it: " + deleted + " bytes")
+                .hasMessageContaining("was deleted before the job read it: " + deleted + " bytes")
                 .hasMessageContaining("failOnDataLoss(false)");
         try (Logged logged = new Logged()) {
             JobClient skipping = start(source(stream).failOnDataLoss(false), 1, savepoint);
@@ -56,7 +56,7 @@ final class DeletedDataIT extends SourceJobs {
             assertThat(Kept.of(scope)).contains("0/0", "0/2").doesNotContain("0/1");
             assertThat(metrics.sum(skipping, "truncatedBytes")).isEqualTo(deleted);
             assertThat(metrics.sum(skipping, "truncatedSegments")).isZero();
-            assertThat(logged.text()).containsPattern("WARN .*: " + deleted + " bytes of the segment " + stream);
+            assertThat(logged.text()).containsPattern("WARN .*: " + deleted + " bytes of segment " + stream);
         }
     }
 
@@ -76,16 +76,14 @@ final class DeletedDataIT extends SourceJobs {
         JobClient failing = start(source(stream), 1, savepoint);
         assertThatThrownBy(() -> failing.getJobExecutionResult().get())
                 .rootCause()
-                .hasMessageContaining("was deleted before the job has read it: the whole segment " + stream)
+                .hasMessageContaining("was deleted before the job read it: all of segment " + stream)
                 .hasMessageContaining("failOnDataLoss(false)");
         try (Logged logged = new Logged()) {
             JobClient skipping = start(source(stream).failOnDataLoss(false), 1, savepoint);
             eventually(() -> Kept.of(scope).size() == 2 * KEYS);
             assertThat(Kept.of(scope)).contains("0/0", "0/3").doesNotContain("0/1", "0/2");
             assertThat(metrics.sum(skipping, "truncatedSegments")).isEqualTo(2);
-            assertThat(logged.text()
-                            .lines()
-                            .filter(line -> line.matches("WARN .*: the whole segment " + stream + ".*")))
+            assertThat(logged.text().lines().filter(line -> line.matches("WARN .*: all of segment " + stream + ".*")))
                     .hasSize(2);
         }
         JobClient bounded = start(
@@ -111,8 +109,8 @@ final class DeletedDataIT extends SourceJobs {
             JobClient failing = start(source(stream).failOnDataLoss(failOnDataLoss), 1, savepoint);
             assertThatThrownBy(() -> failing.getJobExecutionResult().get())
                     .rootCause()
-                    .hasMessageContaining("was deleted since the job has read it")
-                    .hasMessageContaining("another uid");
+                    .hasMessageContaining("was deleted, and possibly recreated, after the job read from it")
+                    .hasMessageContaining("a new uid");
         }
     }
 
@@ -143,8 +141,8 @@ final class DeletedDataIT extends SourceJobs {
         JobClient failing = start(source, 1, savepoint);
         assertThatThrownBy(() -> failing.getJobExecutionResult().get(PATIENCE_SECONDS, TimeUnit.SECONDS))
                 .rootCause()
-                .hasMessageContaining(stream + " was deleted since the job has read it")
-                .hasMessageContaining("another uid");
+                .hasMessageContaining(stream + " was deleted, and possibly recreated, after the job read from it")
+                .hasMessageContaining("a new uid");
     }
 
     @Test
@@ -169,13 +167,13 @@ final class DeletedDataIT extends SourceJobs {
         return stop(job);
     }
 
-    /** Starts a job, and waits until it knows that it has read all of a stream. */
+    /** Writes to and seals a stream, then starts a job and waits until it reports the stream as fully read. */
     private JobClient readSealed(StreamName stream, HeadraceSourceBuilder<String> source) throws Exception {
         write(stream, 5);
         admin.sealStream(stream).blockingAwait();
         try (Logged logged = new Logged()) {
             JobClient job = start(source, 2, "");
-            eventually(() -> logged.text().contains(stream + " is sealed, and was read to its end"));
+            eventually(() -> logged.text().contains(stream + " is sealed and fully read"));
             awaitAll();
             return job;
         }

@@ -21,10 +21,10 @@ import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
 import org.apache.flink.util.Collector;
 import org.junit.jupiter.api.Test;
 
-/** Watermarks of jobs that read. */
+/** Tests source watermarks. */
 final class EventTimeIT extends SourceJobs {
 
-    /** Tells with each event which event time has been reached. */
+    /** Emits the current watermark for each event. */
     private static final class EventTime extends ProcessFunction<String, String> {
         private static final long serialVersionUID = 1L;
 
@@ -71,7 +71,7 @@ final class EventTimeIT extends SourceJobs {
         });
     }
 
-    /** Counts as late what is older than the event time that has been reached. */
+    /** Marks events at or before the current watermark as late. */
     private static final class Late extends ProcessFunction<String, String> {
         private static final long serialVersionUID = 1L;
 
@@ -168,7 +168,7 @@ final class EventTimeIT extends SourceJobs {
             admin.sealStream(stream).blockingAwait();
             eventually(() -> logged.text().contains(stream + " is sealed"));
         }
-        // By then the subtask knows it, too.
+        // The savepoint ensures that the subtask has also been notified.
         Jobs.savepoint(job, folder.resolve("savepoints"));
         admin.deleteStream(stream).ignoreElement().blockingAwait();
         noteTimesUntilReached(stream("a", 1), 1_000_000);
@@ -206,7 +206,7 @@ final class EventTimeIT extends SourceJobs {
         start(env);
         int[] time = {0};
         int[] heldBack = {0};
-        // Before the alignment is in force, the younger event may come later by chance; but not ten times in a row.
+        // Before alignment takes effect, the newer event may be delayed by chance, but not ten times in a row.
         eventually(() -> {
             heldBack[0] = isHeldBack(fast, slow, time) ? heldBack[0] + 1 : 0;
             return heldBack[0] == 10;
@@ -223,7 +223,7 @@ final class EventTimeIT extends SourceJobs {
         return !Kept.of(scope).contains("fast/" + (100_000 + time[0]));
     }
 
-    /** The number of an event is its time. */
+    /** Uses each event's number as its timestamp. */
     private static WatermarkStrategy<String> times() {
         return WatermarkStrategy.<String>forMonotonousTimestamps()
                 .withTimestampAssigner((event, none) -> Long.parseLong(event.substring(event.indexOf('/') + 1)));

@@ -10,8 +10,9 @@ import org.apache.flink.connector.base.DeliveryGuarantee;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
 /**
- * For the tests in {@code spark-jobs}: writes the lines {@code key:number} of a file to a stream, exactly once, and reads each of some
- * others into a file of its name. Arguments: controller, scope, file, stream to write or -, streams to read.
+ * Used by the tests in {@code spark-jobs}. Writes a file's {@code key:number} lines to a stream exactly once, then
+ * reads each of the other streams into a file named after the stream. Arguments: controller, scope, file, stream to
+ * write or {@code -}, streams to read.
  */
 final class Exchange {
     private Exchange() {}

@@ -25,11 +25,11 @@ import org.apache.flink.runtime.entrypoint.StandaloneSessionClusterEntrypoint;
 import org.apache.flink.runtime.taskexecutor.TaskManagerRunner;
 
 /**
- * A cluster of Flink: a JobManager and TaskManagers, each a process of its own, that have the final jar of the connector. It is made
- * of the jars that these tests have anyway. A TaskManager that dies is replaced.
+ * A Flink cluster with the JobManager and TaskManagers in separate processes, built from the test class path and the
+ * shaded connector jar. TaskManagers are restarted if they exit.
  */
 public final class FlinkProcesses implements AutoCloseable {
-    /** What the connector's jar brings along, or what it is made of. */
+    /** Matches the class path entries that are bundled in the connector jar. */
     private static final Pattern NOT_FLINK = Pattern.compile(
             ".*/(classes|test-classes|io/headrace|io/netty|io/vertx|io/reactivex|org/reactivestreams|com/google|com/fasterxml"
                     + "|flink-sql-connector-kafka)(/.*)?");
@@ -86,18 +86,18 @@ public final class FlinkProcesses implements AutoCloseable {
     /**
      * Starts a cluster.
      *
-     * @param folder for logs and checkpoints
+     * @param folder the directory for logs and checkpoints
      */
     public static FlinkProcesses start(Path folder) throws IOException {
         return new FlinkProcesses(folder, true, 1, SLOTS);
     }
 
-    /** Starts a cluster in which each subtask has a TaskManager of its own. */
+    /** Starts a cluster with one TaskManager per subtask. */
     public static FlinkProcesses startApart(Path folder, int subtasks) throws IOException {
         return new FlinkProcesses(folder, true, subtasks, 1);
     }
 
-    /** Starts a cluster that does not have the connector's jar: each job brings it along. */
+    /** Starts a cluster without the connector jar, so each job must supply it. */
     public static FlinkProcesses startWithoutConnector(Path folder) throws IOException {
         return new FlinkProcesses(folder, false, 1, SLOTS);
     }
@@ -113,7 +113,7 @@ public final class FlinkProcesses implements AutoCloseable {
                 "taskmanager.host: 127.0.0.1",
                 "taskmanager.bind-host: 127.0.0.1",
                 "taskmanager.numberOfTaskSlots: " + slots,
-                // The scripts of the distribution would compute these.
+                // Normally computed by Flink's startup scripts.
                 "taskmanager.cpu.cores: 1.0",
                 "taskmanager.memory.framework.heap.size: 128m",
                 "taskmanager.memory.framework.off-heap.size: 128m",
@@ -161,27 +161,30 @@ public final class FlinkProcesses implements AutoCloseable {
         return taskManagers.get(0);
     }
 
-    /** As {@code kill -9} of the first TaskManager; returns its process id when it is gone. */
+    /** Sends SIGKILL to the first TaskManager, waits for it to exit and returns its PID. */
     public long killTaskManager() {
         return taskManager().destroyForcibly().onExit().join().pid();
     }
 
-    /** Whether a TaskManager that dies is replaced, as it is unless told otherwise. If there is none, one is started now. */
+    /**
+     * Enables or disables TaskManager restarts (enabled by default). Enabling immediately restarts any dead
+     * TaskManager.
+     */
     public synchronized void replaceTaskManagers(boolean wanted) {
         replacements = wanted ? MAX_REPLACEMENTS : 0;
         replaceTaskManager();
     }
 
     /**
-     * Runs a program that submits a job, until it ends.
+     * Runs a program that submits a job and waits for the program to exit.
      *
-     * @return the id of the job, which the program prints after the word {@code JOB}
+     * @return the job ID, which the program prints after {@code JOB}
      */
     public String submit(Class<?> program, String... arguments) throws IOException, InterruptedException {
         return submit(Stream.of(connector(), testClasses()), program, arguments);
     }
 
-    /** As {@link #submit}, with a program that has to find the connector by itself. */
+    /** Like {@link #submit}, but without the connector on the program's class path. */
     public String submitWithoutConnector(Class<?> program, String... arguments)
             throws IOException, InterruptedException {
         return submit(Stream.of(testClasses()), program, arguments);
@@ -199,7 +202,7 @@ public final class FlinkProcesses implements AutoCloseable {
         String said = Files.readString(log);
         Matcher job = JOB.matcher(said);
         if (!hasEnded || !job.find()) {
-            throw new IllegalStateException("the job was not submitted:\n" + said);
+            throw new IllegalStateException("job submission failed:\n" + said);
         }
         return job.group(1);
     }
@@ -208,7 +211,7 @@ public final class FlinkProcesses implements AutoCloseable {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx512m",
-                // Too little for the classes of more than a few jobs.
+                // Small enough to expose a class loader leak within a few jobs.
                 "-XX:MaxMetaspaceSize=192m",
                 "-XX:TieredStopAtLevel=1",
                 "-Djava.net.preferIPv4Stack=true",
@@ -232,7 +235,7 @@ public final class FlinkProcesses implements AutoCloseable {
         }
     }
 
-    /** Flink's jars, and some of ours. */
+    /** Returns a class path with the given entries and Flink's jars. */
     private static String classPath(Stream<Path> ours) {
         Stream<String> flink = Arrays.stream(
                         System.getProperty("java.class.path").split(File.pathSeparator))
@@ -248,21 +251,20 @@ public final class FlinkProcesses implements AutoCloseable {
                 .toString()));
     }
 
-    /** The final jar. */
+    /** Returns the shaded connector jar. */
     public static Path connector() {
         try (Stream<Path> built = Files.list(testClasses().resolveSibling("."))) {
             return built.filter(file ->
                             file.getFileName().toString().matches("headrace-connector-flink-[^a-z]*(SNAPSHOT)?\\.jar"))
                     .findFirst()
-                    .orElseThrow(() ->
-                            new IllegalStateException("target has no jar of the connector: build it with mvn package"))
+                    .orElseThrow(() -> new IllegalStateException("connector jar not found in target; run mvn package"))
                     .toAbsolutePath();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** How far a job is, in Flink's words; empty if the JobManager does not answer or has forgotten it. */
+    /** Returns the Flink job status, or empty if the JobManager is unreachable or the job is unknown. */
     public Optional<String> state(String job) throws InterruptedException {
         return ask("/jobs/" + job, STATE);
     }
@@ -285,14 +287,14 @@ public final class FlinkProcesses implements AutoCloseable {
         }
     }
 
-    /** How many bytes the classes of a TaskManager take, as it has told the JobManager lately; empty if it has not. */
+    /** Returns the last reported TaskManager metaspace usage in bytes, or empty if not yet reported. */
     public Optional<Integer> metaspace() throws InterruptedException {
         return ask("/taskmanagers/metrics?agg=max&get=Status.JVM.Memory.Metaspace.Used", MAX)
                 .map(Double::valueOf)
                 .map(Double::intValue);
     }
 
-    /** How many threads the first TaskManager has. On Linux. */
+    /** Returns the first TaskManager's thread count. Linux only. */
     public long threads() throws IOException {
         try (Stream<Path> all = Files.list(ofTaskManager("task"))) {
             return all.count();
@@ -303,7 +305,7 @@ public final class FlinkProcesses implements AutoCloseable {
         return Path.of("/proc", Long.toString(taskManager().pid()), what);
     }
 
-    /** How many sockets the first TaskManager has open. On Linux. */
+    /** Returns the first TaskManager's open socket count. Linux only. */
     public long sockets() throws IOException {
         try (Stream<Path> open = Files.list(ofTaskManager("fd"))) {
             return open.filter(FlinkProcesses::isSocket).count();
@@ -318,7 +320,7 @@ public final class FlinkProcesses implements AutoCloseable {
         }
     }
 
-    /** Ends a job whose tasks run with a savepoint; returns where that is. */
+    /** Stops a running job with a savepoint and returns the savepoint location. */
     public String stop(String job) throws InterruptedException {
         String body = "{\"targetDirectory\":\"" + folder.resolve("savepoints").toUri() + "\"}";
         HttpRequest stop = request("/jobs/" + job + "/stop")
@@ -327,10 +329,10 @@ public final class FlinkProcesses implements AutoCloseable {
         String progress = "/jobs/" + job + "/savepoints/" + send(stop, REQUEST).orElseThrow();
         Jobs.awaitLong(() -> ask(progress, COMPLETED).isPresent());
         String said = ask(progress, Pattern.compile("(.*)")).orElse("");
-        return ask(progress, LOCATION).orElseThrow(() -> new IllegalStateException("there is no savepoint: " + said));
+        return ask(progress, LOCATION).orElseThrow(() -> new IllegalStateException("savepoint failed: " + said));
     }
 
-    /** Has a job end, unless it has. Does not wait. */
+    /** Cancels a job asynchronously if it is still running. */
     public void cancel(String job) {
         HttpRequest cancel = request("/jobs/" + job)
                 .method("PATCH", HttpRequest.BodyPublishers.noBody())
@@ -338,9 +340,9 @@ public final class FlinkProcesses implements AutoCloseable {
         var unused = http.sendAsync(cancel, HttpResponse.BodyHandlers.discarding());
     }
 
-    /** Waits for a checkpoint that begins after this moment. */
+    /** Waits for a checkpoint that starts after this call to complete. */
     public void awaitNextCheckpoint(String job) {
-        // One may be under way.
+        // Skip a checkpoint that may already be in progress.
         int next = latestCheckpoint(job).map(FlinkProcesses::number).orElse(0) + 2;
         Jobs.awaitLong(() -> latestCheckpoint(job).map(FlinkProcesses::number).orElse(0) >= next);
     }
@@ -349,18 +351,18 @@ public final class FlinkProcesses implements AutoCloseable {
         return Integer.parseInt(checkpoint.getFileName().toString().replace("chk-", ""));
     }
 
-    /** How often a job has failed and was restarted, as far as the JobManager has told lately; empty if it has not. */
+    /** Returns a job's last reported restart count, or empty if not yet reported. */
     public Optional<Integer> restarts(String job) throws InterruptedException {
         return ask("/jobs/" + job + "/metrics?get=numRestarts", RESTARTS).map(Integer::valueOf);
     }
 
-    /** Kills the JobManager, which forgets all jobs, and starts another one. */
+    /** Kills and restarts the JobManager, which discards all jobs. */
     public synchronized void replaceJobManager() {
         jobManager.destroyForcibly().onExit().join();
         jobManager = launchJobManager();
     }
 
-    /** The newest complete checkpoint of a job. */
+    /** Returns a job's latest completed checkpoint. */
     public Optional<Path> latestCheckpoint(String job) {
         try (Stream<Path> all = Files.list(checkpoints().resolve(job))) {
             return all.filter(checkpoint -> Files.exists(checkpoint.resolve("_metadata")))
@@ -370,7 +372,7 @@ public final class FlinkProcesses implements AutoCloseable {
         }
     }
 
-    /** What all processes have logged. */
+    /** Returns the JobManager and TaskManager logs. */
     public String logged() throws IOException {
         return Files.readString(folder.resolve("jobmanager.log")) + Files.readString(folder.resolve("taskmanager.log"));
     }

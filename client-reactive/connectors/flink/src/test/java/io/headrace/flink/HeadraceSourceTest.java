@@ -33,16 +33,18 @@ final class HeadraceSourceTest {
         refuses(HeadraceSource.<String>builder().deserializer(new SimpleStringSchema()), "controller(...)");
         refuses(orders().streams(), "either streams(...) or streamPattern(...)");
         refuses(orders().streamPattern("shop/.*"), "either streams(...) or streamPattern(...)");
-        refuses(orders().streams().streamPattern("shop/("), "no regular expression");
+        refuses(orders().streams().streamPattern("shop/("), "not a valid regular expression");
         refuses(orders().streams("orders"), "\"orders\" is not of the form scope/stream");
-        refuses(orders().startingAt(StartingPosition.cuts(cut("shop/other"))), "the streams to read are [shop/orders]");
+        refuses(
+                orders().startingAt(StartingPosition.cuts(cut("shop/other"))),
+                "the configured streams are [shop/orders]");
         refuses(
                 orders().startingAt(StartingPosition.cuts(cut("shop/orders"), cut("shop/orders"))),
-                "more than one cut of a stream");
+                "multiple cuts for the same stream");
         refuses(
                 orders().streams("shop/orders", "shop/carts").boundedBy(StoppingPosition.cuts(cut("shop/orders"))),
-                "there is none for [shop/carts]");
-        refuses(orders().user("ann", ""), "a user and a file with his password are needed together");
+                "missing cuts for [shop/carts]");
+        refuses(orders().user("ann", ""), "user and password file must be set together");
     }
 
     private static void refuses(HeadraceSourceBuilder<String> builder, String message) {

@@ -9,16 +9,16 @@ import org.apache.flink.metrics.Gauge;
 import org.apache.flink.metrics.Metric;
 import org.apache.flink.runtime.testutils.InMemoryReporter;
 
-/** The metrics of jobs in a cluster in this JVM, as a reporter gets them. They stay when a job has ended. */
+/** Collects job metrics from an in-process cluster and retains them after the job terminates. */
 public final class JobMetrics {
     private final InMemoryReporter reporter = InMemoryReporter.createWithRetainedMetrics();
 
-    /** For the cluster. */
+    /** Returns the cluster configuration that installs the reporter. */
     public Configuration settings() {
         return reporter.addToConfiguration(new Configuration());
     }
 
-    /** The sum over all subtasks and their attempts; 0 as long as there is no such metric. */
+    /** Sums a metric over all subtasks and attempts. Returns 0 if the metric is not yet registered. */
     public long sum(JobClient job, String name) {
         String id = job.getJobID().toString();
         return reporter.getMetricsByGroup().entrySet().stream()

@@ -14,13 +14,13 @@ import org.apache.flink.runtime.checkpoint.CheckpointException;
 import org.apache.flink.runtime.checkpoint.CheckpointFailureReason;
 import org.apache.flink.util.ExceptionUtils;
 
-/** Waits for jobs that run in this JVM. */
+/** Helpers for controlling and awaiting in-process jobs. */
 public final class Jobs {
     public static final long PATIENCE_SECONDS = 300;
 
     private Jobs() {}
 
-    /** For what processes of their own have to do, which may take minutes. */
+    /** Waits for a condition that depends on external processes and may take minutes. */
     public static void awaitLong(Callable<Boolean> condition) {
         Single.fromCallable(condition)
                 .repeatWhen(answers -> answers.delay(200, TimeUnit.MILLISECONDS))
@@ -31,12 +31,12 @@ public final class Jobs {
                 .blockingAwait();
     }
 
-    /** Takes a savepoint as soon as all tasks run. The job goes on, and commits nothing because of it. */
+    /** Takes a savepoint once all tasks are running. This neither stops the job nor triggers a commit. */
     public static String savepoint(JobClient job, Path folder) {
         String[] taken = {""};
         eventually(() -> {
             assertThat(job.getJobStatus().join().isGloballyTerminalState())
-                    .as("has ended")
+                    .as("job terminated")
                     .isFalse();
             taken[0] = job.triggerSavepoint(folder.toUri().toString(), SavepointFormatType.DEFAULT)
                     .exceptionally(Jobs::notYet)
@@ -55,7 +55,7 @@ public final class Jobs {
         throw new IllegalStateException(cause);
     }
 
-    /** Ends a job with a savepoint, as soon as all of its tasks run. */
+    /** Stops a job with a savepoint once all tasks are running. */
     public static String stop(JobClient job, Path folder) {
         String[] taken = {""};
         eventually(() -> {
@@ -76,9 +76,9 @@ public final class Jobs {
         throw new IllegalStateException(cause);
     }
 
-    /** Ends a job, unless it has ended. */
+    /** Cancels a job if it is still running. */
     public static void cancel(JobClient job) {
-        // One that has ended refuses.
+        // Cancellation fails if the job has already terminated.
         job.cancel().exceptionally(refused -> null).join();
         eventually(() -> job.getJobStatus().join().isGloballyTerminalState());
     }

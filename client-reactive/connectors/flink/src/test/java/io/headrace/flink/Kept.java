@@ -9,7 +9,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.flink.api.common.functions.MapFunction;
 
-/** Keeps what comes through a job in this JVM, under a name. A function is copied on its way to the job, so the records are static. */
+/**
+ * Collects the records of an in-process job under a name. Storage is static because Flink copies functions on
+ * submission.
+ */
 final class Kept implements MapFunction<String, String> {
     private static final long serialVersionUID = 1L;
     private static final Map<String, Queue<String>> RECORDS = new ConcurrentHashMap<>();
@@ -34,7 +37,10 @@ final class Kept implements MapFunction<String, String> {
         return RECORDS.computeIfAbsent(name, absent -> new ConcurrentLinkedQueue<>());
     }
 
-    /** Says what is wrong with events {@code key/number}, of which each key should have had 0, 1 and so on; nothing if all is right. */
+    /**
+     * Checks that {@code key/number} events are numbered consecutively from 0 per key. Returns the first violation, or
+     * an empty string.
+     */
     static String disorder(List<String> events) {
         Map<String, Integer> next = new HashMap<>();
         for (String event : events) {
@@ -42,7 +48,7 @@ final class Kept implements MapFunction<String, String> {
             String key = event.substring(0, slash);
             int expected = next.getOrDefault(key, 0);
             if (Integer.parseInt(event.substring(slash + 1)) != expected) {
-                return event + " instead of number " + expected;
+                return "expected number " + expected + ", got " + event;
             }
             next.put(key, expected + 1);
         }

@@ -17,12 +17,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** A new stream with events {@code key/number}, for jobs in other processes to read. */
+/** Creates a stream and writes {@code key/number} events for jobs in other processes. */
 final class KeyedEvents {
     private static final long PATIENCE_SECONDS = 300;
     private static final int KEYS = 20;
 
-    /** Events that are written at a time, the same number of each key. */
+    /** The number of events per round, divided evenly among the keys. */
     static final int ROUND = 20 * KEYS;
 
     private final HeadraceClient client;
@@ -33,8 +33,8 @@ final class KeyedEvents {
     KeyedEvents(HeadraceClient client, StreamName stream, int segments) {
         this.client = client;
         this.stream = stream;
-        // It may have fewer segments later. The first one is cut off, or the subtask that reads it would get all
-        // others.
+        // Start with one segment to allow scaling down later. Truncate that segment, or its reader would be assigned
+        // all successors.
         create(client, stream);
         scale(segments);
         client.administration()
@@ -51,19 +51,19 @@ final class KeyedEvents {
                 .blockingAwait();
     }
 
-    /** How many were written. */
+    /** Returns the number of events written. */
     int count() {
         return all;
     }
 
-    /** Writes a round. */
+    /** Writes one round of events. */
     void write() {
         write(Flowable.range(ofKeys, ROUND).map(i -> i % KEYS + "/" + i / KEYS));
         ofKeys += ROUND;
         all += ROUND;
     }
 
-    /** Writes the only events of another key. */
+    /** Writes events for an additional key. Call at most once per key. */
     void write(String key, int events) {
         write(Flowable.range(0, events).map(i -> key + "/" + i));
         all += events;
@@ -75,7 +75,7 @@ final class KeyedEvents {
                 .blockingAwait();
     }
 
-    /** Replaces all segments by so many others. */
+    /** Scales the stream to the given number of segments. */
     void scale(int segments) {
         Set<Long> current = client.administration().currentSegments(stream).blockingGet().stream()
                 .map(StreamSegment::id)
@@ -86,7 +86,7 @@ final class KeyedEvents {
         client.administration().scale(stream, current, ranges).blockingAwait();
     }
 
-    /** Waits until another stream has as many events. */
+    /** Waits until the target stream has as many events as were written. */
     void awaitIn(StreamName target) {
         client.reader(target, Serializers.utf8())
                 .events()
@@ -96,7 +96,7 @@ final class KeyedEvents {
                 .blockingAwait();
     }
 
-    /** What another stream has now. */
+    /** Returns the target stream's current events. */
     List<String> in(StreamName target) {
         return client.reader(target, Serializers.utf8())
                 .until(client.administration().tail(target).blockingGet())
@@ -106,7 +106,7 @@ final class KeyedEvents {
                 .blockingGet();
     }
 
-    /** Each event must be there once, and those of a key in order. */
+    /** Asserts that the target has every event exactly once, in order per key. */
     void assertCopiedTo(StreamName target) {
         List<String> copied = in(target);
         assertThat(Kept.disorder(copied)).isEmpty();

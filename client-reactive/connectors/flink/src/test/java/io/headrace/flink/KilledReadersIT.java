@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Processes of Flink die while a job reads a stream that is being scaled: each event is copied once, and those of a key in order. */
+/** Kills Flink processes during stream scaling and verifies that events are copied exactly once, in order per key. */
 @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
 final class KilledReadersIT {
 
@@ -69,7 +69,7 @@ final class KilledReadersIT {
             events.write();
             awaitLong(() -> Files.readAllLines(noted).size() >= KeyedEvents.ROUND + ofOther.size());
 
-            // The successor has to wait for the segment that nobody reads.
+            // The successor must wait for the killed subtask's segment.
             events.scale(1);
             events.write();
             flink.replaceTaskManagers(true);
@@ -78,7 +78,7 @@ final class KilledReadersIT {
                     .map(line -> line.substring(line.indexOf(' ') + 1))
                     .toList();
             assertThat(Kept.disorder(all))
-                    .as("none twice, since a checkpoint had all before the kill")
+                    .as("no duplicates, because all events were checkpointed before the kill")
                     .isEmpty();
         }
     }

@@ -31,16 +31,16 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A job that reads thousands of segments. It prints how long it took; see client-reactive/connectors/REPORT.md. */
+/** Reads thousands of segments and prints the elapsed time; see client-reactive/connectors/REPORT.md. */
 @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
 final class LargeStreamIT {
     private static final int SEGMENTS = 5000;
     private static final int EVENTS = 50_000;
 
-    /** Together they have 500 MB. */
+    /** 500 MB in total. */
     private static final int LARGE_EVENT_BYTES = 10_000;
 
-    /** For two subtasks, each with 4 MiB that it reads ahead; the rest is what Flink, the splits and pools of buffers take. */
+    /** Allows for two subtasks with 4 MiB of read-ahead each, plus Flink, splits and buffer pools. */
     private static final long MAX_JOB_BYTES = 64 << 20;
 
     @RegisterExtension
@@ -64,11 +64,11 @@ final class LargeStreamIT {
                     .executeAndCollect(EVENTS + 1);
             long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
             assertThat(read).hasSize(EVENTS).doesNotHaveDuplicates();
-            System.out.println(SEGMENTS + " segments were read in " + millis + " ms");
+            System.out.println("Read " + SEGMENTS + " segments in " + millis + " ms");
         }
     }
 
-    /** Lets nothing pass until the test does. */
+    /** Blocks all events until the test opens it. */
     private static final class Gate implements MapFunction<String, String> {
         private static final long serialVersionUID = 1L;
         private static final CountDownLatch REACHED = new CountDownLatch(2);
@@ -109,7 +109,7 @@ final class LargeStreamIT {
                 assertThat(Gate.REACHED.await(Jobs.PATIENCE_SECONDS, TimeUnit.SECONDS))
                         .isTrue();
                 long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
-                // Meanwhile the job has the time to fetch everything, too, if it is going to.
+                // Reading the whole stream gives the job time to buffer everything if its read-ahead is unbounded.
                 assertThat(client.reader(stream, Serializers.bytes())
                                 .until(client.administration().tail(stream).blockingGet())
                                 .events()
@@ -117,8 +117,8 @@ final class LargeStreamIT {
                                 .blockingGet())
                         .isEqualTo(EVENTS);
                 long held = usedBytes() - before;
-                System.out.println(
-                        "Both subtasks had an event after " + millis + " ms; the job holds " + (held >> 20) + " MiB");
+                System.out.println("Both subtasks received an event after " + millis + " ms; job memory: "
+                        + (held >> 20) + " MiB");
                 assertThat(held).isLessThan(MAX_JOB_BYTES);
             } finally {
                 Gate.OPENED.countDown();
@@ -128,7 +128,9 @@ final class LargeStreamIT {
         }
     }
 
-    /** On the heap and outside it. Netty counts by itself what it has not taken from Java's pool. */
+    /**
+     * Returns heap plus off-heap usage. Netty separately tracks direct memory allocated outside the JVM's buffer pools.
+     */
     private static long usedBytes() {
         MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
         memory.gc();

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A job starts while one of two nodes is away, and nobody has taken over its segments yet. */
+/** Starts a job while one of two nodes is down, before its segments have failed over. */
 @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
 final class NodeAwayIT {
     private static final String KEPT = "node-away";
@@ -59,7 +59,7 @@ final class NodeAwayIT {
             await(reachable.stream()
                     .flatMap(segment -> written.getOrDefault(segment, List.of()).stream())
                     .toList());
-            System.out.println(Kept.of(KEPT).size() + " of " + EVENTS + " events came while a node was away");
+            System.out.println("Received " + Kept.of(KEPT).size() + " of " + EVENTS + " events while a node was down");
             cluster.restart();
             await(written.values().stream().flatMap(List::stream).toList());
             assertThat(Kept.of(KEPT)).hasSize(EVENTS);
@@ -67,7 +67,7 @@ final class NodeAwayIT {
         }
     }
 
-    /** The events that each segment has got. */
+    /** Creates and populates the stream, and returns its events by segment ID. */
     private static Map<Long, List<String>> write(HeadraceClient client, StreamName stream) {
         Administration admin = client.administration();
         admin.createScope("shop").ignoreElement().blockingAwait();

@@ -12,8 +12,8 @@ import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
 
 /**
- * Appends each event to a file, as a line behind the id of the process that has read it. Nothing divides records, so Flink restarts each
- * of the two subtasks alone. Arguments: host and port of the JobManager, controller, stream, file.
+ * Appends each event to a file, prefixed with the reader's PID. The job has no shuffle, so Flink restarts its two
+ * subtasks independently. Arguments: JobManager host and port, controller, stream, file.
  */
 final class NotingJob {
     private NotingJob() {}

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Jobs that read streams while these are scaled. */
+/** Tests the source during stream scaling. */
 final class ScalingIT extends SourceJobs {
 
     @ParameterizedTest
@@ -47,7 +47,7 @@ final class ScalingIT extends SourceJobs {
         awaitAll();
     }
 
-    /** Fails at some of the records, once at each: so the job gets on, however seldom a checkpoint comes. */
+    /** Fails on selected records, but only once each, so the job makes progress even with infrequent checkpoints. */
     private static final class FailOften implements MapFunction<String, String> {
         private static final long serialVersionUID = 1L;
         private static final Set<String> FAILED = ConcurrentHashMap.newKeySet();
@@ -55,13 +55,13 @@ final class ScalingIT extends SourceJobs {
         @Override
         public String map(String record) {
             if (record.hashCode() % 61 == 0 && FAILED.add(record)) {
-                throw new IllegalStateException("as the test wants it");
+                throw new IllegalStateException("injected failure");
             }
             return record;
         }
     }
 
-    /** Without anything that divides records, Flink restarts a subtask alone, which goes back to the last checkpoint. */
+    /** Without a shuffle, Flink restarts only the failed subtask from the last checkpoint. */
     @Test
     void aSubtaskThatFailsAloneDoesNotBreakTheOrder() throws Exception {
         StreamName stream = stream("a", 3);
@@ -80,7 +80,7 @@ final class ScalingIT extends SourceJobs {
         }
         write(stream, 10);
         eventually(() -> Set.copyOf(Kept.of(scope)).size() == written * KEYS);
-        // What was repeated counts when it came last: from then on nobody goes back.
+        // Keep only the last occurrence of each replayed event, since that one is never rolled back.
         List<String> backwards = new ArrayList<>(Kept.of(scope));
         Collections.reverse(backwards);
         List<String> lasting = new ArrayList<>(new LinkedHashSet<>(backwards));
@@ -124,7 +124,7 @@ final class ScalingIT extends SourceJobs {
         StreamName stream = streamOfTwoSubtasks();
         JobClient job = start(rarelyCheckpointed(source(stream).handOverWait(Duration.ofDays(1)), Duration.ofDays(1)));
         awaitAll();
-        // The pause begins with a checkpoint.
+        // The minimum pause applies only after the first checkpoint.
         eventually(() -> cluster.triggerCheckpoint(job.getJobID())
                 .handle((path, failure) -> failure == null)
                 .join());
@@ -139,7 +139,7 @@ final class ScalingIT extends SourceJobs {
         awaitAll();
     }
 
-    /** Holds its subtask until another one has an event, too. Else the first one could read all segments before the second has started. */
+    /** Blocks until both subtasks have an event. Otherwise one could read all segments before the other starts. */
     private static final class WithAnother extends SimpleStringSchema {
         private static final long serialVersionUID = 1L;
         private static final CountDownLatch BOTH = new CountDownLatch(2);
@@ -163,15 +163,15 @@ final class ScalingIT extends SourceJobs {
                             Duration.ZERO))
                     .getJobExecutionResult()
                     .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
-            assertThat(logged.text()).contains("merged segments that wait for it: 1");
+            assertThat(logged.text()).contains("early checkpoint for 1 merged segment(s)");
         }
         awaitAll();
     }
 
-    /** With events in two segments. */
+    /** Creates a stream with events in two segments. */
     private StreamName streamOfTwoSubtasks() {
         StreamName stream = stream("a", 2);
-        // Else the subtask that reads their predecessor would go on with both.
+        // Truncate the predecessor, or its reader would be assigned both segments.
         admin.truncate(admin.tail(stream).blockingGet()).blockingAwait();
         write(stream, 5);
         return stream;
@@ -179,7 +179,7 @@ final class ScalingIT extends SourceJobs {
 
     private StreamExecutionEnvironment rarelyCheckpointed(HeadraceSourceBuilder<String> source, Duration minPause) {
         Configuration settings = settings("");
-        // The first one comes at a random time within that.
+        // The first checkpoint is scheduled at a random point within the interval.
         settings.set(CheckpointingOptions.CHECKPOINTING_INTERVAL, Duration.ofDays(10_000));
         settings.set(CheckpointingOptions.MIN_PAUSE_BETWEEN_CHECKPOINTS, minPause);
         StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment(settings);

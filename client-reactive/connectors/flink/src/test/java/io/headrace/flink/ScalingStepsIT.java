@@ -22,18 +22,20 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A job of two subtasks is held in each step of a merge of two segments, and interrupted there. Then it copies each event once. */
+/**
+ * Interrupts a two-subtask job at each step of a segment merge and verifies that every event is copied exactly once.
+ */
 @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ScalingStepsIT {
-    /** So many that they last for a quarter of an hour while they are slowed down. */
+    /** Enough for about 15 minutes at the throttled rate. */
     private static final int SLOW_EVENTS = 20_000;
 
     enum Step {
         BEFORE,
-        /** The end of a segment has been read, and its successors are not known. */
+        /** A segment is fully read, but its successors are not yet known. */
         SEALED,
-        /** One segment has been read to its end, the other one has not. */
+        /** Only one of the two segments is fully read. */
         HALF_READ,
         AFTER
     }
@@ -87,7 +89,7 @@ final class ScalingStepsIT {
         }
     }
 
-    /** One job with its streams. */
+    /** A copy job and its streams. */
     private final class Copying implements AutoCloseable {
         private final StreamName source;
         private final StreamName target;
@@ -121,7 +123,7 @@ final class ScalingStepsIT {
         void reach(Step step) {
             events.write();
             events.awaitIn(target);
-            // A source that reads asks the controller nothing but what follows a segment.
+            // Once it is reading, the source calls the controller only to look up successors.
             controller.watch();
             switch (step) {
                 case BEFORE -> {}
@@ -132,7 +134,7 @@ final class ScalingStepsIT {
                 }
                 case HALF_READ -> {
                     events.write(CopyJob.SLOW, SLOW_EVENTS);
-                    // Some of these are behind the slow ones: the successor must not overtake them.
+                    // Some of these follow the throttled events and must not be overtaken by the successor.
                     events.write();
                     merge();
                     awaitLong(controller::wasAsked);
@@ -153,16 +155,21 @@ final class ScalingStepsIT {
             int copied = events.in(target).size();
             switch (step) {
                 case BEFORE -> merge();
-                case SEALED -> assertThat(copied).as("nothing of the successor").isEqualTo(KeyedEvents.ROUND);
+                case SEALED ->
+                    assertThat(copied).as("no successor events copied").isEqualTo(KeyedEvents.ROUND);
                 case HALF_READ ->
-                    assertThat(copied).as("not all of the slow segment").isLessThan(SLOW_EVENTS);
+                    assertThat(copied)
+                            .as("throttled segment only partially copied")
+                            .isLessThan(SLOW_EVENTS);
                 case AFTER -> {}
             }
             controller.release();
             Files.delete(brake);
         }
 
-        /** With one more scaling, which needs all that the job knows of the former one. */
+        /**
+         * Scales again, which exercises the state restored from the previous scale operation, and verifies the output.
+         */
         void finish() throws InterruptedException {
             events.scale(3);
             events.write();

@@ -42,7 +42,7 @@ import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Where jobs begin and end, which streams they find, and what they tell of it. */
+/** Tests starting and stopping positions, stream discovery and source metrics. */
 final class SourceIT extends SourceJobs {
 
     @Test
@@ -109,7 +109,7 @@ final class SourceIT extends SourceJobs {
                 .allMatch(event -> event.endsWith("/1") || event.endsWith("/2"));
     }
 
-    /** The job that the documentation prints, with the output that it prints. */
+    /** Runs the example from the Flink guide and compares its output with the guide. */
     @Test
     void aJobRunsAsPrinted(@TempDir Path classes) throws Exception {
         admin.createScope("demo").ignoreElement().blockingAwait();
@@ -137,7 +137,7 @@ final class SourceIT extends SourceJobs {
                 .contains("words.jar\n" + output.toString(StandardCharsets.UTF_8) + "```\n");
     }
 
-    /** Fails with the first event that it sees. */
+    /** Fails on the first event. */
     private static final class FailOnce implements MapFunction<String, String> {
         private static final long serialVersionUID = 1L;
         private static final Set<String> FAILED = ConcurrentHashMap.newKeySet();
@@ -152,7 +152,7 @@ final class SourceIT extends SourceJobs {
         public String map(String record) {
             if (FAILED.add(name)) {
                 new Kept(name + "-first").map(record);
-                throw new IllegalStateException("as the test wants it");
+                throw new IllegalStateException("injected failure");
             }
             return record;
         }
@@ -193,7 +193,7 @@ final class SourceIT extends SourceJobs {
         JobClient job;
         try (Logged logged = new Logged()) {
             job = start(source, 2, "");
-            eventually(() -> logged.text().contains("Beginning to read " + first));
+            eventually(() -> logged.text().contains("Starting to read " + first));
         }
         write(stream("other", 1), "other/0");
         write(first, 5);
@@ -201,7 +201,7 @@ final class SourceIT extends SourceJobs {
         write(stream("found-2", 3), 5);
         awaitAll();
         String savepoint = stopWhenRunning(job);
-        // This one certainly has events before the job finds it.
+        // This stream is guaranteed to have events before it is discovered.
         write(stream("found-3", 2), 5);
         job = start(source, 3, savepoint);
         awaitAll();
@@ -211,7 +211,7 @@ final class SourceIT extends SourceJobs {
         awaitAll();
     }
 
-    /** Lets nothing pass until the test does. */
+    /** Blocks all events until the test opens it. */
     private static final class Gate implements MapFunction<String, String> {
         private static final long serialVersionUID = 1L;
         private static final CountDownLatch OPENED = new CountDownLatch(1);
@@ -226,7 +226,7 @@ final class SourceIT extends SourceJobs {
     @Test
     void whatWasNotReadIsPending() throws Exception {
         StreamName stream = stream("a", 1);
-        // More than waits between the client and the task.
+        // More than the buffers between the client and the task can hold.
         write(stream, "x".repeat(100_000), 160);
         StreamExecutionEnvironment env = environment("");
         env.setParallelism(1);
@@ -247,7 +247,7 @@ final class SourceIT extends SourceJobs {
 
         @Override
         public String deserialize(byte[] event) throws IOException {
-            throw new IOException("as the test wants it");
+            throw new IOException("injected failure");
         }
     }
 
@@ -258,8 +258,8 @@ final class SourceIT extends SourceJobs {
         JobClient job = start(source(stream).deserializer(new Unreadable()), 1, "");
         assertThatThrownBy(() -> job.getJobExecutionResult().get(PATIENCE_SECONDS, TimeUnit.SECONDS))
                 .hasStackTraceContaining("the event at " + stream)
-                .hasStackTraceContaining("cannot be read by the deserializer");
-        // The job has tried twice.
+                .hasStackTraceContaining("could not be deserialized");
+        // One error for each of the job's two attempts.
         assertThat(metrics.sum(job, "numRecordsInErrors")).isEqualTo(2);
     }
 }

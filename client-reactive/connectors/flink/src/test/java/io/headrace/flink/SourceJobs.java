@@ -42,12 +42,15 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What tests of the source share: a server, a Flink in this JVM, a scope for each test, and jobs that end with it. */
+/**
+ * Base class for source tests. Provides a server, an in-process Flink cluster and a scope per test, and cancels jobs
+ * after each test.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class SourceJobs {
 
     static final int KEYS = 20;
-    /** For one cluster only. */
+    /** Cannot be shared between clusters. */
     final JobMetrics metrics = new JobMetrics();
 
     private static final AtomicInteger SCOPES = new AtomicInteger();
@@ -68,7 +71,7 @@ abstract class SourceJobs {
 
     String scope = "";
 
-    /** How many events were written of each key. */
+    /** The number of events written per key. */
     int written;
 
     private final List<JobClient> jobs = new ArrayList<>();
@@ -128,7 +131,7 @@ abstract class SourceJobs {
         return StreamExecutionEnvironment.getExecutionEnvironment(settings(savepoint));
     }
 
-    /** Starts a job that keeps the events under the name of the test, divided by key. */
+    /** Starts a job that partitions events by key and collects them under the test's scope name. */
     JobClient start(HeadraceSourceBuilder<String> source, int parallelism, String savepoint) throws Exception {
         StreamExecutionEnvironment env = environment(savepoint);
         env.fromSource(source.build(), WatermarkStrategy.noWatermarks(), "source")
@@ -147,7 +150,7 @@ abstract class SourceJobs {
         return Jobs.stop(job, folder.resolve("savepoints"));
     }
 
-    /** Subtasks without events may not have started yet. */
+    /** Stops a job once all subtasks are running; those without events may not have started yet. */
     static String stopWhenRunning(JobClient job) throws Exception {
         Jobs.savepoint(job, folder.resolve("savepoints"));
         return stop(job);
@@ -168,14 +171,14 @@ abstract class SourceJobs {
         return stream;
     }
 
-    /** How many bytes were written to the present segments. */
+    /** Returns the total length of the current segments in bytes. */
     static long length(StreamName stream) {
         return admin.tail(stream).blockingGet().offsets().values().stream()
                 .mapToLong(offset -> offset)
                 .sum();
     }
 
-    /** Writes so many more events of each key. */
+    /** Writes the given number of additional events per key. */
     void write(StreamName stream, int events) {
         client.writer(stream, Serializers.utf8())
                 .writeAll(
@@ -198,7 +201,7 @@ abstract class SourceJobs {
                 .blockingAwait();
     }
 
-    /** Replaces all segments by so many others. */
+    /** Scales the stream to the given number of segments. */
     static void scale(StreamName stream, int segments) {
         Set<Long> current = admin.currentSegments(stream).blockingGet().stream()
                 .map(StreamSegment::id)

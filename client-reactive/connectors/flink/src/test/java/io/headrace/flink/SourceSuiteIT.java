@@ -35,7 +35,7 @@ import org.apache.flink.connector.testframe.testsuites.SourceTestSuiteBase;
 import org.apache.flink.core.execution.CheckpointingMode;
 import org.jspecify.annotations.Nullable;
 
-/** Flink's own cases for sources. What they call a split is a stream of one segment here. */
+/** Runs Flink's source test suite. Each test split is a single-segment stream. */
 final class SourceSuiteIT extends SourceTestSuiteBase<String> {
     private static final int MIN_EVENTS = 200;
     private static final int MORE_EVENTS = 100;
@@ -52,7 +52,7 @@ final class SourceSuiteIT extends SourceTestSuiteBase<String> {
     @TestContext
     ExternalContextFactory<Scope> contexts = test -> new Scope(server.controller());
 
-    /** A server for all cases. */
+    /** The server shared by all test cases. */
     static final class ServerResource implements TestResource {
         private @Nullable HeadraceServer running;
 
@@ -70,13 +70,13 @@ final class SourceSuiteIT extends SourceTestSuiteBase<String> {
 
         String controller() {
             if (running == null) {
-                throw new IllegalStateException("the server was not started");
+                throw new IllegalStateException("server is not started");
             }
             return running.controller();
         }
     }
 
-    /** The streams of one case, in a scope of their own. */
+    /** Creates a test case's streams in a dedicated scope. */
     static final class Scope implements DataStreamSourceExternalContext<String> {
         private final String controller;
         private final String name = "s" + UUID.randomUUID();

@@ -9,13 +9,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A small cluster of Headrace: ZooKeeper, one bookie and two nodes, each a process. Of the nodes one can be killed. */
+/** A Headrace cluster with ZooKeeper, one bookie and two nodes, each in a separate process. One node can be killed. */
 final class TwoNodes implements AutoCloseable {
     private static final Path LAUNCHER =
             Path.of(System.getProperty("headrace.distribution")).resolve("headrace");
     private static final List<String> FACES = List.of("--controller-port", "--store-port", "--http-port", "--bus-port");
 
-    /** The longest that ZooKeeper allows: before this has passed nobody takes over what a killed node had. */
+    /** The maximum session timeout that ZooKeeper allows. Failover starts only after it expires. */
     private static final String SESSION = "20s";
 
     private final Path folder;
@@ -30,7 +30,7 @@ final class TwoNodes implements AutoCloseable {
         this.zooKeeper = "127.0.0.1:" + freePort();
     }
 
-    /** Starts everything; returns when each partition is on the node where it belongs. */
+    /** Starts the cluster and waits until the partitions are balanced. */
     static TwoNodes start(Path folder) throws IOException, InterruptedException {
         TwoNodes cluster = new TwoNodes(folder);
         cluster.launch("zookeeper", "zookeeper", "--port", cluster.zooKeeper.substring("127.0.0.1:".length()));
@@ -57,7 +57,7 @@ final class TwoNodes implements AutoCloseable {
         return launch("n" + node, arguments.toArray(new String[0]));
     }
 
-    /** Starts a process with data and a log under its name; returns when it serves. */
+    /** Starts a process and waits until it is ready. Its data directory and log file use the given name. */
     private Process launch(String name, String... arguments) throws IOException {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of("--data", folder.resolve(name).toString()));
@@ -88,18 +88,18 @@ final class TwoNodes implements AutoCloseable {
         Process process = run(name, List.of("cluster", name, "--zookeeper", zooKeeper));
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (process.waitFor() != 0) {
-            throw new IllegalStateException("headrace cluster " + name + " has failed: " + output);
+            throw new IllegalStateException("headrace cluster " + name + " failed: " + output);
         }
         return output;
     }
 
-    /** Where clients connect. */
+    /** Returns the controller addresses. */
     String controller() {
         return "tcp://127.0.0.1:" + ports.get(0).get(0) + ",127.0.0.1:"
                 + ports.get(1).get(0);
     }
 
-    /** Kills the node that has nothing but segments. */
+    /** Kills the node that owns only segments partitions. */
     void killOne() throws IOException, InterruptedException {
         boolean isFirst = command("status")
                 .lines()

@@ -9,15 +9,15 @@ import java.io.UncheckedIOException;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 
-/** Waits for answers of the client, on threads that Spark may interrupt. */
+/** Waits for client calls on threads that Spark may interrupt. */
 final class Answers {
     private Answers() {}
 
     /**
-     * The answer to a call.
+     * Waits for a call and returns its result.
      *
      * @throws IllegalArgumentException if the call had an invalid argument
-     * @throws UncheckedIOException if the call failed, or the thread was interrupted
+     * @throws UncheckedIOException if the call failed or the thread was interrupted
      */
     static <T> T await(Single<T> answer) {
         try {
@@ -32,18 +32,18 @@ final class Answers {
         }
     }
 
-    /** Waits for the end of a call. */
+    /** Waits for a call to complete. */
     static void await(Completable call) {
         await(call.toSingleDefault(true));
     }
 
-    /** What Spark takes for the end of a query or task that somebody has stopped. */
+    /** Restores the interrupt flag and returns an exception that Spark treats as query or task cancellation. */
     static IOException interrupted() {
         Thread.currentThread().interrupt();
-        return new InterruptedIOException("stopped while waiting for Headrace");
+        return new InterruptedIOException("interrupted while waiting for Headrace");
     }
 
-    /** Errors of the client do not say where they came from. */
+    /** Wraps a client error to capture the caller's stack trace. */
     static IOException failed(Throwable cause) {
         return new IOException(cause.getMessage(), cause);
     }

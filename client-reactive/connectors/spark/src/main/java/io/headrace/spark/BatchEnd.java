@@ -11,18 +11,18 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Finds out where a batch ends that begins at some place of a stream. A segment with events in this batch is followed by its
- * successors in the next one, since the tasks of a batch run side by side. So the segments of a batch have no routing key in
- * common. Segments that were replaced together are left together, when all of them were read.
+ * Computes a batch's end offsets from its start offsets. Tasks run in parallel, so a segment with events in this batch
+ * defers its successors to the next one. As a result, the segments of a batch have disjoint key ranges. Segments that
+ * were replaced together are removed together, once all are fully read.
  */
 final class BatchEnd {
     private final SortedMap<Long, Long> target;
     private final SegmentGraph graph;
 
-    /** Offsets by segment. */
+    /** Offsets by segment ID. */
     private final SortedMap<Long, Long> places;
 
-    /** Segments of {@link #places} that were read to their ends by earlier batches. */
+    /** The segments in {@link #places} that earlier batches have fully read. */
     private final SortedSet<Long> finished = new TreeSet<>();
 
     private final Deque<Long> open;
@@ -35,10 +35,10 @@ final class BatchEnd {
     }
 
     /**
-     * Where a batch ends, by segment. Its events are those between the two offsets of a segment; segments that are not in {@code
-     * start} begin at 0.
+     * Returns the end offsets by segment ID. The batch covers each segment from its start offset to its end offset;
+     * segments missing from {@code start} begin at 0.
      *
-     * @param target where the stream ends as far as it is read, by segment
+     * @param target the offsets to read up to, by segment ID
      */
     static SortedMap<Long, Long> of(SortedMap<Long, Long> start, SortedMap<Long, Long> target, SegmentGraph graph) {
         return new BatchEnd(start, target, graph).find();
@@ -60,7 +60,7 @@ final class BatchEnd {
         return places;
     }
 
-    /** Puts successors in the place of a segment, and of those that were replaced with it, if all of them are finished. */
+    /** Replaces a segment, and all segments sealed with it, with their successors if all are finished. */
     private void replace(long segment) {
         SortedSet<Long> replaced = new TreeSet<>();
         SortedSet<Long> successors = new TreeSet<>();
@@ -78,7 +78,7 @@ final class BatchEnd {
                     } else if (places.containsKey(predecessor) || isAhead(predecessor)) {
                         return;
                     }
-                    // Else the reading has begun behind it.
+                    // Otherwise the predecessor is before the starting position.
                 }
             }
         }
@@ -92,7 +92,7 @@ final class BatchEnd {
         }
     }
 
-    /** Whether a segment follows one of those that are read, directly or indirectly. */
+    /** Returns whether a segment is a direct or indirect successor of a segment being read. */
     private boolean isAhead(long segment) {
         SortedSet<Long> passed = new TreeSet<>(places.keySet());
         while (!passed.isEmpty() && passed.first() < segment) {

@@ -14,30 +14,31 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Where a reading begins or ends. */
+/** The start or end position of a read. */
 @FunctionalInterface
 interface Bound {
-    /** The oldest data that is left. */
+    /** The oldest retained data. */
     Bound EARLIEST = (client, stream) -> Answers.await(client.administration().head(stream));
 
-    /** The present end. */
+    /** The current tail. */
     Bound LATEST = (client, stream) -> Answers.await(client.administration().tail(stream));
 
-    /** The place in a stream. On the driver. */
+    /** Resolves this bound to a stream cut. Runs on the driver. */
     StreamCut in(HeadraceClient client, StreamName stream);
 
     /**
-     * What the user has set.
+     * Parses a bound from two mutually exclusive options.
      *
-     * @param offsets name of an option: {@code earliest}, {@code latest}, stream cuts as text, or JSON
-     * @param timestamp name of an option, which excludes the other: milliseconds since 1970
-     * @param otherwise if there is neither
+     * @param offsets the name of the option that holds {@code earliest}, {@code latest}, stream cuts in text format, or
+     *     JSON
+     * @param timestamp the name of the option that holds epoch milliseconds
+     * @param otherwise the bound to use if neither option is set
      * @throws IllegalArgumentException if the options are invalid
      */
     static Bound of(Options options, String offsets, String timestamp, Bound otherwise) {
         Optional<String> time = options.text(timestamp);
         if (time.isPresent()) {
-            options.refuse("and \"" + timestamp + "\" exclude each other", offsets);
+            options.refuse("and \"" + timestamp + "\" are mutually exclusive", offsets);
             return at(timestamp, time.get());
         }
         return options.text(offsets).map(text -> parse(offsets, text)).orElse(otherwise);
@@ -61,7 +62,7 @@ interface Bound {
                             .toList());
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "\"" + option + "\" must be earliest, latest, a stream cut as text, or JSON such as "
+                    "\"" + option + "\" must be earliest, latest, a stream cut in text format, or JSON such as "
                             + StreamOffsets.EXAMPLE + ": " + e.getMessage(),
                     e);
         }
@@ -71,7 +72,7 @@ interface Bound {
         return (client, stream) -> {
             StreamCut cut = offsets.cuts().get(stream);
             if (cut == null) {
-                throw new IllegalArgumentException("\"" + option + "\" has no place in the stream " + stream);
+                throw new IllegalArgumentException("\"" + option + "\" has no offsets for stream " + stream);
             }
             Administration streams = client.administration();
             Map<Long, Long> places = new TreeMap<>(cut.offsets());
@@ -88,7 +89,7 @@ interface Bound {
             time = Instant.ofEpochMilli(Long.parseLong(millis));
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException(
-                    "\"" + option + "\" must be in milliseconds since 1970, not \"" + millis + "\"", e);
+                    "\"" + option + "\" must be a timestamp in epoch milliseconds, got \"" + millis + "\"", e);
         }
         return (client, stream) -> Answers.await(client.reader(stream, Serializers.bytes())
                 .from(ReadFrom.time(time))

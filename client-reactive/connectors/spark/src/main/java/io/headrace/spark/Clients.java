@@ -5,9 +5,9 @@ import io.headrace.connector.ConnectionOptions;
 import io.headrace.connector.SharedClient;
 import java.time.Duration;
 
-/** The one client of this JVM for a server. */
+/** Provides one shared client per server in this JVM. */
 final class Clients {
-    /** Tasks are short, and the next one comes soon. */
+    /** Keeps the client open between short-lived tasks. */
     private static final Duration IDLE = Duration.ofMinutes(2);
 
     private Clients() {}

@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What happens if events were deleted before they were read.
+ * The policy for events that were deleted before they were read.
  *
- * @param fails whether the job ends with an error; else it goes on with what is left, and logs it
+ * @param fails true to fail the job, false to log a warning and continue
  */
 record DataLoss(boolean fails) implements Serializable {
     private static final Logger LOG = LoggerFactory.getLogger(DataLoss.class);
@@ -19,16 +19,16 @@ record DataLoss(boolean fails) implements Serializable {
         return new DataLoss(options.flag(Options.FAIL_ON_DATA_LOSS, true));
     }
 
-    /** A segment is gone, and nobody knows how long it was. */
+    /** Reports a deleted segment of unknown length. */
     void segmentDeleted(String stream, long segment) {
-        found("the segment " + segment + " of " + stream + " was deleted, with all in it that was not read");
+        found("segment " + segment + " of " + stream + " was deleted, including any unread events");
     }
 
-    /** Fails, or logs what is missing. */
+    /** Reports data loss by throwing or logging, depending on the policy. */
     void found(String what) {
         if (fails) {
             throw new UncheckedIOException(new IOException(
-                    what + ". To go on with what is left, set \"" + Options.FAIL_ON_DATA_LOSS + "\" to false"));
+                    what + "; to skip missing data, set \"" + Options.FAIL_ON_DATA_LOSS + "\" to false"));
         }
         LOG.warn("{}", what);
     }

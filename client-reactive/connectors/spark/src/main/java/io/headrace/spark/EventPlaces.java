@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Ends parts of segments between events. The server knows some places where events begin, but not all: so parts are about as long as they
- * should be, see {@link Administration#eventsFrom}. On the driver.
+ * Splits segment ranges at event boundaries. The server indexes only some boundaries, so sizes are approximate; see
+ * {@link Administration#eventsFrom}. Runs on the driver.
  */
 final class EventPlaces {
     private static final int CALLS_AT_A_TIME = 16;
@@ -27,9 +27,10 @@ final class EventPlaces {
     }
 
     /**
-     * The end of a batch that has about {@code maxBytes}. Each segment has its part of them, and one event at least.
+     * Returns end offsets that limit a batch to about {@code maxBytes}. Each segment gets a proportional share and at
+     * least one event.
      *
-     * @param ranges what the batch has up to {@code end}
+     * @param ranges the batch's ranges up to {@code end}
      */
     StreamOffsets shorten(StreamOffsets end, Collection<SegmentRange> ranges, long maxBytes) {
         long bytes = length(ranges);
@@ -54,7 +55,10 @@ final class EventPlaces {
                 .toList());
     }
 
-    /** Divides ranges into parts of about equal length, {@code number} or some more; fewer if the server does not know enough places. */
+    /**
+     * Splits ranges into {@code number} or slightly more parts of similar size. Returns fewer if the server has too few
+     * indexed boundaries.
+     */
     List<SegmentRange> divide(Collection<SegmentRange> ranges, long number) {
         double bytes = length(ranges);
         return Answers.await(Flowable.fromIterable(ranges)
@@ -86,7 +90,7 @@ final class EventPlaces {
         return new SegmentRange(of.stream(), of.segmentId(), from, to);
     }
 
-    /** The first known place behind a part of a range. */
+    /** Emits the first indexed event boundary after the given fraction of a range. */
     private Single<Long> near(SegmentRange range, double part) {
         long wanted = range.fromOffset() + Math.max(1, (long) (part * range.length()));
         return streams.eventsFrom(range.stream(), Map.of(range.segmentId(), wanted))

@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscription;
 
 /**
- * Events on their way from the client's event loop to a thread of Spark, which waits for them. Asks for more while less than {@value
- * #MAX_BYTES} bytes are waiting. The thread takes all of them at once, so twice as many may be in memory.
+ * Passes events from the client's event loop to a blocking Spark thread. Requests more while fewer than
+ * {@value #MAX_BYTES} bytes are queued. The consumer drains the whole queue in one step, so twice that amount may be in
+ * memory.
  */
 final class EventQueue<T> implements FlowableSubscriber<T>, AutoCloseable {
     private static final int MAX_BYTES = 2 << 20;
@@ -20,7 +21,7 @@ final class EventQueue<T> implements FlowableSubscriber<T>, AutoCloseable {
     private final ToIntFunction<T> size;
     private @Nullable Subscription subscription;
 
-    /** Of the reading thread. */
+    /** Confined to the consumer thread. */
     private Deque<T> taken = new ArrayDeque<>();
 
     // Guarded by this.
@@ -29,7 +30,11 @@ final class EventQueue<T> implements FlowableSubscriber<T>, AutoCloseable {
     private boolean hasEnded;
     private @Nullable Throwable failure;
 
-    /** @param size of an event in memory, in bytes */
+    /**
+     * Creates a queue.
+     *
+     * @param size returns an event's in-memory size in bytes
+     */
     EventQueue(ToIntFunction<T> size) {
         this.size = size;
     }
@@ -74,13 +79,13 @@ final class EventQueue<T> implements FlowableSubscriber<T>, AutoCloseable {
         }
     }
 
-    /** The next event, when it is there; null after the last one. Throws what the client has failed with. */
+    /** Waits for the next event. Returns null after the last event and rethrows client errors. */
     @Nullable
     T next() throws IOException {
         return next(Long.MAX_VALUE);
     }
 
-    /** As {@link #next()}, but null also if there is no event within a time, in milliseconds. */
+    /** Like {@link #next()}, but also returns null after a timeout in milliseconds. */
     @Nullable
     T next(long millis) throws IOException {
         if (taken.isEmpty()) {

@@ -8,7 +8,7 @@ import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.unsafe.types.UTF8String;
 
-/** Makes rows of the events of a stream, and notices if some are missing. */
+/** Converts a stream's events to rows and detects gaps. */
 final class EventRows {
     private final List<ReadColumn> columns;
     private final DataLoss loss;
@@ -28,16 +28,16 @@ final class EventRows {
         return new GenericInternalRow(values);
     }
 
-    /** A segment is gone, and nobody knows how long it was. */
+    /** Reports a deleted segment of unknown length. */
     void segmentDeleted(long segment) {
         loss.segmentDeleted(stream.toString(), segment);
     }
 
-    /** Events follow each other without gaps, unless the oldest ones were deleted. */
+    /** Reports data loss if there is a gap. Events are contiguous unless the segment was truncated. */
     void checkGap(long segment, long expected, long found) {
         if (found > expected) {
-            loss.found((found - expected) + " bytes of " + stream + " were deleted before they were read: those from "
-                    + expected + " on in the segment " + segment);
+            loss.found((found - expected) + " bytes of " + stream + " were deleted before they were read (segment "
+                    + segment + ", offset " + expected + ")");
         }
     }
 }

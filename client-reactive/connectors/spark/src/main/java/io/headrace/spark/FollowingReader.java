@@ -25,22 +25,22 @@ import org.apache.spark.sql.connector.read.streaming.SupportsRealTimeRead;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a segment as it grows, for as long as a batch in real-time mode lasts. When the segment has ended, goes on with its successors, if
- * they follow no other segment: that one may be read by another task. Merged segments begin with the next batch, which comes at once if
- * no task has anything to read. On an executor, by one thread.
+ * Tails a segment for the duration of a real-time batch. At the end of the segment, continues with its successors
+ * unless they have other predecessors, which another task may be reading. Merged segments start in the next batch,
+ * which begins immediately once all tasks have finished. Confined to one executor thread.
  */
 final class FollowingReader implements SupportsRealTimeRead<InternalRow> {
-    /** Each segment may be that many events ahead, beside what the client holds. */
+    /** The number of events prefetched per segment, in addition to the client's buffer. */
     private static final int EVENTS_AHEAD = 16;
 
     private static final long DELETED = -1;
 
     /**
-     * What comes from the segments.
+     * An event or an end-of-segment marker.
      *
-     * @param event null when the segment has ended
-     * @param length of a segment that has ended; {@link #DELETED} if it is gone
-     * @param successors of a segment that has ended
+     * @param event the event, or null at the end of the segment
+     * @param length the final segment length, or {@link #DELETED} if the segment was deleted
+     * @param successors the successors of the finished segment
      */
     private record Step(long segment, @Nullable Event<byte[]> event, long length, List<Long> successors) {
 
@@ -54,7 +54,7 @@ final class FollowingReader implements SupportsRealTimeRead<InternalRow> {
     private final SharedClient use;
     private final EventQueue<Step> steps = new EventQueue<>(Step::size);
 
-    /** Offsets by segment: what was read, and what is next. */
+    /** The next offset to read, by segment ID. */
     private final Map<Long, Long> places = new TreeMap<>();
 
     private @Nullable InternalRow row;
@@ -80,7 +80,7 @@ final class FollowingReader implements SupportsRealTimeRead<InternalRow> {
 
     private Flowable<Step> goOn(long segment, List<Successor> successors) {
         if (successors.isEmpty()) {
-            return Flowable.never(); // the stream is sealed: without this wait, one batch would chase the other
+            return Flowable.never(); // sealed stream: wait, to avoid a busy loop of empty batches
         }
         if (successors.stream().anyMatch(one -> one.predecessors().size() > 1)) {
             return Flowable.empty();
@@ -111,13 +111,16 @@ final class FollowingReader implements SupportsRealTimeRead<InternalRow> {
         return RecordStatus.newStatusWithoutArrivalTime(step != null);
     }
 
-    /** As Spark 4.2 asks. */
+    /** The overload called by Spark 4.2. */
     @Override
     public RecordStatus nextWithTimeout(Long now, Long millis) throws IOException {
         return nextWithTimeout(millis);
     }
 
-    /** No later batch looks at this segment, and no event of it follows that would show a gap. */
+    /**
+     * Replaces a finished segment with its successors. Checks for data loss here because no later event or batch would
+     * reveal a trailing gap.
+     */
     private void leave(Step end) {
         if (end.length() == DELETED) {
             rows.segmentDeleted(end.segment());
@@ -142,20 +145,20 @@ final class FollowingReader implements SupportsRealTimeRead<InternalRow> {
     }
 
     /**
-     * How far a task has come.
+     * A task's read position.
      *
-     * @param offsets the text of {@link StreamOffsets}
+     * @param offsets the JSON form of {@link StreamOffsets}
      */
     record Followed(String offsets) implements PartitionOffset {}
 
     @Override
     public boolean next() {
-        throw new UnsupportedOperationException("Spark asks with a time");
+        throw new UnsupportedOperationException("use nextWithTimeout() in real-time mode");
     }
 
     @Override
     public InternalRow get() {
-        return Objects.requireNonNull(row, "there is no row yet");
+        return Objects.requireNonNull(row, "no current row");
     }
 
     @Override

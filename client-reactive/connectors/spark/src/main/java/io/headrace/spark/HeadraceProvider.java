@@ -9,7 +9,11 @@ import org.apache.spark.sql.sources.DataSourceRegister;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 
-/** Where Spark begins with the format {@code headrace}. Programs name the format, and need nothing from this package. */
+/**
+ * The entry point of the {@code headrace} data source. Applications select it with {@code format("headrace")} and do
+ * not use this package directly. Stateless; runs on the driver. Invalid options cause an
+ * {@link IllegalArgumentException}.
+ */
 public final class HeadraceProvider implements TableProvider, DataSourceRegister {
 
     @Override
@@ -25,7 +29,7 @@ public final class HeadraceProvider implements TableProvider, DataSourceRegister
     @Override
     public Table getTable(StructType schema, Transform[] partitioning, Map<String, String> properties) {
         Options options = new Options(properties);
-        options.connection(); // so that errors come early
+        options.connection(); // fail fast on invalid options
         return new StreamTable(options);
     }
 }

@@ -25,10 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Commits what the tasks of a job have written, or those of one batch of a streaming query. On the driver.
+ * Commits the output of a batch job or of one streaming batch. Runs on the driver.
  *
- * <p>A batch is repeated if the driver ends before Spark has noted that it was done. The stream remembers which batches of a query were
- * committed, so the second time their transactions are aborted.
+ * <p>Spark replays a batch if the driver exits before recording its completion. The stream tracks each query's
+ * committed batches, so the transactions of a replayed batch are aborted.
  */
 final class JobWrite implements BatchWrite, StreamingWrite {
     private static final Logger LOG = LoggerFactory.getLogger(JobWrite.class);
@@ -39,7 +39,7 @@ final class JobWrite implements BatchWrite, StreamingWrite {
     private final RowFields fields;
     private final boolean isExactlyOnce;
 
-    /** Of a streaming query: the same after each restart from its checkpoint. */
+    /** The query ID. For a streaming query, it is stable across restarts from the checkpoint. */
     private final String query;
 
     JobWrite(ConnectionOptions connection, RowFields fields, boolean isExactlyOnce, String query) {
@@ -63,7 +63,7 @@ final class JobWrite implements BatchWrite, StreamingWrite {
         return new RowWriterFactory(connection, fields, isExactlyOnce, query);
     }
 
-    /** Of several attempts of a task, one may prepare its transaction. */
+    /** Returns true so that only one attempt of a task prepares its transaction. */
     @Override
     public boolean useCommitCoordinator() {
         return true;
@@ -89,16 +89,23 @@ final class JobWrite implements BatchWrite, StreamingWrite {
             written.forEach((stream, transactions) -> {
                 StreamTransactions prepared = prepared(use.client(), stream);
                 if (!Answers.await(prepared.commitAll(transactions, query, batch))) {
-                    LOG.warn("{} has batch {} of the query {} already: it is not written again", stream, batch, query);
+                    LOG.warn(
+                            "Stream {} already contains batch {} of query {}; skipping the duplicate batch",
+                            stream,
+                            batch,
+                            query);
                 }
-                // Also those of tasks that were lost when they had prepared them.
+                // This also aborts transactions prepared by tasks that were subsequently lost.
                 abortAll(prepared, stream);
                 awaitVisible(prepared, Set.copyOf(transactions), stream);
             });
         }
     }
 
-    /** A commit is answered when it is decided. Who reads right after the job expects its events, which come a moment later. */
+    /**
+     * Waits until the committed events are readable. The server acknowledges a commit slightly earlier, but callers
+     * expect to read the events as soon as the job finishes.
+     */
     private void awaitVisible(StreamTransactions prepared, Set<UUID> transactions, String stream) {
         try {
             Answers.await(prepared.open()
@@ -108,16 +115,19 @@ final class JobWrite implements BatchWrite, StreamingWrite {
                     .ignoreElements()
                     .timeout(VISIBLE_SECONDS, TimeUnit.SECONDS));
         } catch (RuntimeException e) {
-            LOG.warn("what the query {} has written to {} is committed, but may not be readable yet", query, stream, e);
+            LOG.warn("Output of query {} to stream {} is committed but may not be readable yet", query, stream, e);
         }
     }
 
-    /** Spark calls this after a failed commit, too. What the stream has decided to commit stays. */
+    /**
+     * Aborts the query's transactions. Spark also calls this after a failed commit; commits that the server has
+     * accepted are unaffected.
+     */
     @Override
     public void abort(long batch, WriterCommitMessage[] messages) {
         Set<String> streams = new TreeSet<>(byStream(messages).keySet());
         if (!fields.only().isEmpty()) {
-            // A task that was lost when it had prepared its transaction has told nobody.
+            // A task that was lost after preparing its transaction sent no commit message.
             streams.add(fields.only());
         }
         try (SharedClient use = Clients.use(connection)) {
@@ -133,14 +143,18 @@ final class JobWrite implements BatchWrite, StreamingWrite {
         try {
             Answers.await(prepared.abortAll(query));
         } catch (RuntimeException e) {
-            LOG.warn("transactions of the query {} are left in {}; the next batch aborts them", query, stream, e);
+            LOG.warn(
+                    "Failed to abort transactions of query {} in stream {}; the next batch will retry",
+                    query,
+                    stream,
+                    e);
         }
     }
 
     private static Map<String, List<UUID>> byStream(WriterCommitMessage[] messages) {
         Map<String, List<UUID>> all = new TreeMap<>();
         for (WriterCommitMessage message : messages) {
-            if (message instanceof Written task) { // null for tasks that did not end
+            if (message instanceof Written task) { // null for incomplete tasks
                 task.transactions().forEach((stream, id) -> all.computeIfAbsent(stream, absent -> new ArrayList<>())
                         .add(id));
             }

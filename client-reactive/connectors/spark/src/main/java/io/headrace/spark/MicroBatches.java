@@ -33,8 +33,8 @@ import org.apache.spark.sql.connector.read.streaming.SupportsTriggerAvailableNow
 import org.jspecify.annotations.Nullable;
 
 /**
- * Divides streams into batches. Spark writes down where a batch ends before it runs, so a batch that is repeated has the same
- * events. On the driver, by one thread at a time.
+ * Plans micro-batches. Spark logs a batch's end offsets before running it, so a replayed batch contains the same
+ * events. Runs on the driver. Not thread-safe.
  */
 final class MicroBatches
         implements MicroBatchStream, SupportsTriggerAvailableNow, SupportsRealTimeMode, ReportsSourceMetrics {
@@ -50,7 +50,7 @@ final class MicroBatches
 
     private boolean isAvailableNow;
 
-    /** Where the streams end, as far as they are read. */
+    /** The tail offsets to read up to. */
     private @Nullable StreamOffsets target;
 
     MicroBatches(
@@ -90,7 +90,7 @@ final class MicroBatches
 
     @Override
     public Offset latestOffset() {
-        throw new UnsupportedOperationException("Spark asks with a limit");
+        throw new UnsupportedOperationException("use latestOffset(Offset, ReadLimit) instead");
     }
 
     @Override
@@ -105,7 +105,7 @@ final class MicroBatches
         for (StreamCut tail : until.cuts().values()) {
             StreamName stream = tail.stream();
             StreamCut begun = begin.cuts().get(stream);
-            // A new stream is read from its beginning, in the next batch.
+            // A newly discovered stream is read from its head, starting with the next batch.
             ends.add(begun == null ? Bound.EARLIEST.in(client, stream) : end(begun, tail));
         }
         StreamOffsets end = StreamOffsets.of(ends);
@@ -133,7 +133,7 @@ final class MicroBatches
         List<StreamName> present = subscription.streams(client);
         for (StreamName stream : begin.cuts().keySet()) {
             if (subscription.covers(stream) && !present.contains(stream)) {
-                readers.loss().found("the stream " + stream + " was deleted, with all in it that was not read");
+                readers.loss().found("stream " + stream + " was deleted, including any unread events");
             }
         }
         return StreamOffsets.of(Answers.await(Flowable.fromIterable(present)
@@ -151,7 +151,7 @@ final class MicroBatches
         return partitioning.of(streams, ranges(StreamOffsets.of(from), StreamOffsets.of(to)));
     }
 
-    /** What a batch has of each segment. */
+    /** Returns the segment ranges in a batch. */
     private static List<SegmentRange> ranges(StreamOffsets from, StreamOffsets to) {
         List<SegmentRange> ranges = new ArrayList<>();
         for (StreamCut end : to.cuts().values()) {
@@ -169,12 +169,12 @@ final class MicroBatches
         return ranges;
     }
 
-    /** For real-time mode: each task follows a segment until the batch has lasted long enough. */
+    /** Plans a real-time batch, in which each task tails one segment for the batch duration. */
     @Override
     public InputPartition[] planInputPartitions(Offset from) {
         if (maxBytes.isPresent() || partitioning.atLeast().isPresent()) {
             throw new IllegalArgumentException("\"" + Options.MAX_BYTES_PER_TRIGGER + "\" and \""
-                    + Options.MIN_PARTITIONS + "\" have no meaning in real-time mode: leave them out");
+                    + Options.MIN_PARTITIONS + "\" are not supported in real-time mode; remove them");
         }
         StreamOffsets begin = StreamOffsets.of(from);
         StreamOffsets next = StreamOffsets.of(latestOffset(begin, ReadLimit.allAvailable()));
@@ -220,7 +220,7 @@ final class MicroBatches
                             offset -> Map.of("bytesBehindLatest", Long.toString(bytesBehind(StreamOffsets.of(offset)))))
                     .orElse(Map.of());
         } catch (UncheckedIOException e) {
-            return Map.of(); // the next batch finds out whether that matters
+            return Map.of(); // a persistent error will surface in the next batch
         }
     }
 
@@ -232,7 +232,7 @@ final class MicroBatches
                 .reduce(0L, (sum, range) -> sum + range.length()));
     }
 
-    /** Nothing is kept on the server for this query. */
+    /** Does nothing, because the server keeps no state for this query. */
     @Override
     public void commit(Offset end) {}
 
@@ -241,7 +241,7 @@ final class MicroBatches
         use.close();
     }
 
-    /** Names this source in reports of progress. */
+    /** Returns the source name shown in progress reports. */
     @Override
     public String toString() {
         return "headrace " + subscription;

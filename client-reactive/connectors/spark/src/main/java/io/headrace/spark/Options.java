@@ -13,8 +13,8 @@ import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.apache.spark.unsafe.types.UTF8String;
 
 /**
- * What the user has set, under names in which upper and lower case are the same. Spark adds options of its own, so unknown ones
- * are no errors, unless they look like one of ours, or have that meaning for another connector.
+ * Case-insensitive connector options. Spark adds its own options, so unknown names are ignored unless they look like a
+ * misspelling or belong to another connector.
  */
 final class Options {
     static final String CONTROLLER = "controller";
@@ -52,10 +52,10 @@ final class Options {
             STREAM,
             EXACTLY_ONCE);
 
-    /** Typing errors in a name that are still understood. */
+    /** The maximum edit distance at which a name is treated as a misspelling. */
     private static final int MAX_TYPOS = 2;
 
-    /** What to do instead, by names that other connectors have, in lower case. */
+    /** Hints for other connectors' options, keyed by lowercase name. */
     private static final Map<String, String> ELSEWHERE = Map.ofEntries(
             Map.entry("kafka.bootstrap.servers", instead(CONTROLLER)),
             Map.entry("topic", instead(STREAM)),
@@ -63,25 +63,28 @@ final class Options {
             Map.entry("startingoffsetsbytimestamp", instead(STARTING_TIMESTAMP)),
             Map.entry("endingoffsetsbytimestamp", instead(ENDING_TIMESTAMP)),
             Map.entry("maxoffsetspertrigger", instead(MAX_BYTES_PER_TRIGGER)),
-            Map.entry("minoffsetspertrigger", "leave it out: a batch has what there is"),
+            Map.entry("minoffsetspertrigger", "remove it (a batch contains all available data)"),
             Map.entry("maxrecordsperpartition", instead(MIN_PARTITIONS)),
-            Map.entry("includeheaders", "leave it out: events have no headers"),
-            Map.entry(
-                    "password", instead(PASSWORD_FILE) + ", which names a file with it, so that plans do not show it"),
-            Map.entry("token", instead(TOKEN_FILE) + ", which names a file with it, so that plans do not show it"),
-            Map.entry("scope", "write scope/stream in \"" + SUBSCRIBE + "\" or \"" + STREAM + "\""),
+            Map.entry("includeheaders", "remove it (events have no headers)"),
+            Map.entry("password", instead(PASSWORD_FILE) + " so that the password does not appear in query plans"),
+            Map.entry("token", instead(TOKEN_FILE) + " so that the token does not appear in query plans"),
+            Map.entry("scope", "specify scope/stream in \"" + SUBSCRIBE + "\" or \"" + STREAM + "\""),
             Map.entry("start_stream_cut", instead(STARTING_OFFSETS)),
             Map.entry("end_stream_cut", instead(ENDING_OFFSETS)));
 
     private final CaseInsensitiveStringMap all;
 
-    /** @throws IllegalArgumentException if there is an option that is meant to be another one */
+    /**
+     * Validates the option names.
+     *
+     * @throws IllegalArgumentException if an option is misspelled or belongs to another connector
+     */
     Options(Map<String, String> all) {
         this.all = new CaseInsensitiveStringMap(all);
         all.keySet().forEach(Options::check);
     }
 
-    /** These, and others, which come first. */
+    /** Returns a copy with the given overrides applied. */
     Options with(Map<String, String> others) {
         Map<String, String> both = new HashMap<>(all);
         both.putAll(new CaseInsensitiveStringMap(others));
@@ -102,7 +105,7 @@ final class Options {
                     .orElse(null);
         }
         if (advice != null) {
-            throw new IllegalArgumentException("there is no option \"" + name + "\": " + advice);
+            throw new IllegalArgumentException("unknown option \"" + name + "\"; " + advice);
         }
     }
 
@@ -112,12 +115,12 @@ final class Options {
                 <= MAX_TYPOS;
     }
 
-    /** The value of an option; empty if it is not set. */
+    /** Returns an option's value, or empty if it is unset or blank. */
     Optional<String> text(String name) {
         return Optional.ofNullable(all.get(name)).map(String::strip).filter(value -> !value.isEmpty());
     }
 
-    /** True or false. */
+    /** Parses a boolean option. */
     boolean flag(String name, boolean otherwise) {
         return text(name)
                 .map(value -> switch (value.toLowerCase(Locale.ROOT)) {
@@ -125,12 +128,12 @@ final class Options {
                     case "false" -> false;
                     default ->
                         throw new IllegalArgumentException(
-                                "\"" + name + "\" must be true or false, not \"" + value + "\"");
+                                "\"" + name + "\" must be true or false, got \"" + value + "\"");
                 })
                 .orElse(otherwise);
     }
 
-    /** A number of bytes, such as {@code 64m}. */
+    /** Parses a byte size such as {@code 64m}. */
     Optional<Long> bytes(String name) {
         return text(name).map(value -> {
             long bytes;
@@ -141,36 +144,37 @@ final class Options {
             }
             if (bytes <= 0) {
                 throw new IllegalArgumentException(
-                        "\"" + name + "\" must be a number of bytes, such as 64m, not \"" + value + "\"");
+                        "\"" + name + "\" must be a positive byte size such as 64m, got \"" + value + "\"");
             }
             return bytes;
         });
     }
 
-    /** A number above 0. */
+    /** Parses a positive integer. */
     Optional<Long> number(String name) {
         return text(name).map(value -> {
             if (!value.matches("0*[1-9]\\d{0,8}")) {
-                throw new IllegalArgumentException("\"" + name + "\" must be a number above 0, not \"" + value + "\"");
+                throw new IllegalArgumentException(
+                        "\"" + name + "\" must be a positive integer of at most 9 digits, got \"" + value + "\"");
             }
             return Long.parseLong(value);
         });
     }
 
-    /** Refuses options that mean nothing here. */
+    /** Throws if any of the given options is set. */
     void refuse(String why, String... names) {
         Arrays.stream(names).filter(all::containsKey).findFirst().ifPresent(name -> {
             throw new IllegalArgumentException("\"" + name + "\" " + why);
         });
     }
 
-    /** Where the server is, and for whom this acts. */
+    /** Returns the connection and authentication options. */
     ConnectionOptions connection() {
         String controller = text(CONTROLLER)
-                .orElseThrow(() -> new IllegalArgumentException(
-                        "\"" + CONTROLLER + "\" is missing: the address of the server, such as tcp://127.0.0.1:9090"));
+                .orElseThrow(() -> new IllegalArgumentException("\"" + CONTROLLER
+                        + "\" is missing; set it to the server address, for example tcp://127.0.0.1:9090"));
         if (text(USER).isPresent() != text(PASSWORD_FILE).isPresent()) {
-            throw new IllegalArgumentException("\"" + USER + "\" and \"" + PASSWORD_FILE + "\" are needed together");
+            throw new IllegalArgumentException("\"" + USER + "\" and \"" + PASSWORD_FILE + "\" must be set together");
         }
         return new ConnectionOptions(
                 controller,

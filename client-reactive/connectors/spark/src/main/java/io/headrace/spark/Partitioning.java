@@ -8,9 +8,9 @@ import java.util.Optional;
 import org.apache.spark.sql.connector.read.InputPartition;
 
 /**
- * Gives each task its part of what is read: a segment, or less if the user wants more tasks.
+ * Plans input partitions: one per segment, or more if the user requests more tasks.
  *
- * @param atLeast how many tasks there should be; empty for one for each segment
+ * @param atLeast the minimum partition count, or empty for one per segment
  */
 record Partitioning(Optional<Long> atLeast) {
 
@@ -18,7 +18,7 @@ record Partitioning(Optional<Long> atLeast) {
         return new Partitioning(options.number(Options.MIN_PARTITIONS));
     }
 
-    /** On the driver. */
+    /** Returns the input partitions for the given ranges. Runs on the driver. */
     InputPartition[] of(Administration streams, List<SegmentRange> ranges) {
         List<SegmentRange> parts = atLeast.filter(number -> number > ranges.size())
                 .map(number -> new EventPlaces(streams).divide(ranges, number))

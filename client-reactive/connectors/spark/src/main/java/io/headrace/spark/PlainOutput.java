@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Events that are seen at once. A task that is repeated writes them once more. */
+/** Writes events without a transaction. They are visible immediately, and a retried task duplicates them. */
 final class PlainOutput implements TaskOutput {
     private final EventWriter<byte[]> writer;
 

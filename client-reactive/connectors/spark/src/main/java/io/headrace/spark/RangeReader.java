@@ -12,7 +12,7 @@ import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.connector.read.PartitionReader;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a part of a segment, row by row. On an executor, by one thread. */
+/** Reads a segment range as rows. Confined to one executor thread. */
 final class RangeReader implements PartitionReader<InternalRow> {
     private final SegmentRange range;
     private final EventRows rows;
@@ -20,7 +20,7 @@ final class RangeReader implements PartitionReader<InternalRow> {
     private final EventQueue<Event<byte[]>> events =
             new EventQueue<>(event -> event.pointer().length());
 
-    /** Where the next event begins, if none is missing. */
+    /** The expected offset of the next event. */
     private long offset;
 
     private @Nullable InternalRow row;
@@ -52,7 +52,7 @@ final class RangeReader implements PartitionReader<InternalRow> {
 
     @Override
     public InternalRow get() {
-        return Objects.requireNonNull(row, "there is no row yet");
+        return Objects.requireNonNull(row, "no current row");
     }
 
     @Override

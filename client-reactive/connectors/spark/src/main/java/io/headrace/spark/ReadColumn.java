@@ -10,17 +10,17 @@ import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.types.UTF8String;
 
-/** The columns of events. The names are what users write. */
+/** The columns of the read schema, with their user-facing names. */
 enum ReadColumn {
-    /** What was written. */
+    /** The event payload. */
     VALUE("value"),
-    /** {@code scope/stream}. */
+    /** The stream name as {@code scope/stream}. */
     STREAM("stream"),
-    /** Id of the segment. */
+    /** The segment ID. */
     SEGMENT("segment"),
-    /** Of the event's first byte in its segment, in bytes. */
+    /** The event's start offset in its segment, in bytes. */
     OFFSET("offset"),
-    /** The permanent address of the event, as all clients understand it. */
+    /** The event pointer, a permanent reference in the format used by all clients. */
     POINTER("pointer");
 
     private final String title;
@@ -43,7 +43,7 @@ enum ReadColumn {
                 .toArray(Column[]::new);
     }
 
-    /** All columns. */
+    /** Returns the full schema. */
     static StructType schema() {
         return schema(List.of(values()));
     }
@@ -56,7 +56,7 @@ enum ReadColumn {
         return schema;
     }
 
-    /** The columns of a part of {@link #schema()}, in its order. */
+    /** Returns the columns of a projection of {@link #schema()}, in projection order. */
     static List<ReadColumn> of(StructType part) {
         return Arrays.stream(part.fieldNames())
                 .map(name -> Arrays.stream(values())
@@ -66,7 +66,7 @@ enum ReadColumn {
                 .toList();
     }
 
-    /** The value for an event, as Spark has it in rows. */
+    /** Returns this column's value for an event, in Spark's internal representation. */
     Object of(Event<byte[]> event, UTF8String stream, long segment) {
         return switch (this) {
             case VALUE -> event.value();

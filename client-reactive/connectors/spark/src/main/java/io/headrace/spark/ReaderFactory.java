@@ -9,7 +9,7 @@ import org.apache.spark.sql.connector.read.InputPartition;
 import org.apache.spark.sql.connector.read.PartitionReader;
 import org.apache.spark.sql.connector.read.PartitionReaderFactory;
 
-/** What tasks have to know beside their partitions. Travels to the executors. */
+/** Creates partition readers. Serialized to the executors. */
 record ReaderFactory(ConnectionOptions connection, List<ReadColumn> columns, DataLoss loss)
         implements PartitionReaderFactory {
 

@@ -13,13 +13,13 @@ import org.apache.spark.sql.types.StructType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the parts of an event are in rows to be written. Spark may use the memory of a row again, so all that is read here is a copy.
+ * Extracts the payload, routing key and stream from output rows. Values are copied because Spark may reuse row memory.
  *
- * @param value place of the column with the event
- * @param isText whether that is text, and not bytes
- * @param key place of the column with the routing key; -1 if there is none
- * @param stream place of the column with the stream; -1 if all rows go to one
- * @param only that one; empty if there is a column
+ * @param value the index of the payload column
+ * @param isText whether the payload is a string rather than binary
+ * @param key the index of the routing key column, or -1 if absent
+ * @param stream the index of the stream column, or -1 if all rows go to one stream
+ * @param only the stream for all rows, or empty if a stream column is used
  */
 record RowFields(int value, boolean isText, int key, int stream, String only) implements Serializable {
     private static final String VALUE = "value";
@@ -27,26 +27,27 @@ record RowFields(int value, boolean isText, int key, int stream, String only) im
     private static final String STREAM = "stream";
 
     /**
-     * Finds the columns.
+     * Resolves the columns in a schema.
      *
-     * @param only the stream that the user has named, which comes before a column
-     * @throws IllegalArgumentException if columns are missing, or have other types
+     * @param only the configured stream, which takes precedence over a stream column
+     * @throws IllegalArgumentException if a column is missing or has the wrong type
      */
     static RowFields of(StructType schema, Optional<String> only) {
         int value = find(schema, VALUE);
         if (value < 0) {
-            throw new IllegalArgumentException("a column \"" + VALUE + "\" is missing: the events, as text or bytes. "
-                    + "to_json(struct(*)) AS " + VALUE + " makes them of all columns");
+            throw new IllegalArgumentException("required column \"" + VALUE
+                    + "\" is missing; provide the payload as STRING or BINARY, for example to_json(struct(*)) AS "
+                    + VALUE);
         }
         DataType type = schema.apply(value).dataType();
         boolean isText = type instanceof StringType;
         if (!isText && !(type instanceof BinaryType)) {
-            throw new IllegalArgumentException("the column \"" + VALUE + "\" must be text or bytes, not " + type.sql());
+            throw new IllegalArgumentException("column \"" + VALUE + "\" must be STRING or BINARY, got " + type.sql());
         }
         int stream = only.isPresent() ? -1 : find(schema, STREAM);
         if (only.isEmpty() && stream < 0) {
             throw new IllegalArgumentException("\"" + Options.STREAM
-                    + "\" is missing: the stream to write to, as scope/stream, in an option or a column of that name");
+                    + "\" is missing; specify the target scope/stream in an option or column with that name");
         }
         requireText(schema, stream);
         int key = find(schema, KEY);
@@ -66,32 +67,33 @@ record RowFields(int value, boolean isText, int key, int stream, String only) im
     private static void requireText(StructType schema, int column) {
         if (column >= 0 && !(schema.apply(column).dataType() instanceof StringType)) {
             throw new IllegalArgumentException(
-                    "the column \"" + schema.apply(column).name() + "\" must be text, not "
-                            + schema.apply(column).dataType().sql() + ": use CAST(… AS STRING)");
+                    "column \"" + schema.apply(column).name() + "\" must be STRING, got "
+                            + schema.apply(column).dataType().sql() + "; use CAST(… AS STRING)");
         }
     }
 
-    /** The event itself. */
+    /** Returns the event payload. */
     byte[] valueOf(InternalRow row) {
         if (row.isNullAt(value)) {
-            throw new IllegalArgumentException("there is a row without a value: leave such rows out");
+            throw new IllegalArgumentException(
+                    "column \"" + VALUE + "\" must not be null; filter out rows with null values");
         }
         return isText ? row.getUTF8String(value).clone().getBytes() : row.getBinary(value);
     }
 
-    /** The routing key; null if the event may go to any segment. */
+    /** Returns the routing key, or null if the event may go to any segment. */
     @Nullable
     String keyOf(InternalRow row) {
         return key < 0 || row.isNullAt(key) ? null : row.getUTF8String(key).toString();
     }
 
-    /** The stream that the event is for. */
+    /** Returns the target stream. */
     String streamOf(InternalRow row) {
         if (stream < 0) {
             return only;
         }
         if (row.isNullAt(stream)) {
-            throw new IllegalArgumentException("there is a row without a stream");
+            throw new IllegalArgumentException("column \"" + STREAM + "\" must not be null");
         }
         return row.getUTF8String(stream).toString();
     }

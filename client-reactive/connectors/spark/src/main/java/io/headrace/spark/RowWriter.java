@@ -11,14 +11,14 @@ import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 
-/** Writes the rows of one attempt of a task, in their order for each routing key. On an executor, by one thread. */
+/** Writes the rows of one task attempt, preserving order per routing key. Confined to one executor thread. */
 final class RowWriter implements DataWriter<InternalRow> {
     private final RowWriterFactory settings;
     private final long batch;
     private final SharedClient use;
     private final Unacknowledged unacknowledged = new Unacknowledged();
 
-    /** By stream; most tasks write to one. */
+    /** Outputs by stream name. Most tasks have only one. */
     private final Map<String, TaskOutput> outputs = new TreeMap<>();
 
     RowWriter(RowWriterFactory settings, long batch) {

@@ -7,7 +7,7 @@ import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.DataWriterFactory;
 import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory;
 
-/** What tasks have to know to write. Travels to the executors. */
+/** Creates row writers. Serialized to the executors. */
 record RowWriterFactory(ConnectionOptions connection, RowFields fields, boolean isExactlyOnce, String query)
         implements DataWriterFactory, StreamingDataWriterFactory {
 

@@ -20,7 +20,7 @@ import org.apache.spark.sql.connector.read.Batch;
 import org.apache.spark.sql.connector.read.InputPartition;
 import org.apache.spark.sql.connector.read.PartitionReaderFactory;
 
-/** Reads once what lies between two places of each stream. On the driver. */
+/** Plans a batch read between two positions in each stream. Runs on the driver. */
 final class SegmentBatch implements Batch {
     private final Subscription subscription;
     private final Bound start;
@@ -56,14 +56,16 @@ final class SegmentBatch implements Batch {
                 .until(to);
         List<SegmentRange> ranges = Answers.await(reader.ranges().toList());
         findDeleted(new ServerSegments(client.administration(), stream, readers.loss()), from, to, ranges);
-        // Where data was deleted, ranges begin later. With the offset that was asked for, the reader notices.
+        // Truncated ranges start later than requested. Restore the requested offset so that the reader detects the gap.
         return ranges.stream().map(range -> {
             long offset = from.offsets().getOrDefault(range.segmentId(), 0L);
             return new SegmentRange(stream, range.segmentId(), Math.min(offset, range.toOffset()), range.toOffset());
         });
     }
 
-    /** Segments that are gone altogether have no range, so no reader would miss them. Asking for their end does. */
+    /**
+     * Detects fully deleted segments by requesting their lengths. They have no range, so no reader would report them.
+     */
     private static void findDeleted(SegmentGraph graph, StreamCut from, StreamCut to, List<SegmentRange> ranges) {
         Set<Long> known = new HashSet<>();
         ranges.forEach(range -> known.add(range.segmentId()));

@@ -5,12 +5,12 @@ import io.headrace.client.Successor;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** What the end of a batch depends on: where sealed segments of a stream have ended, and which ones have taken over. */
+/** Provides the lengths and successors of a stream's sealed segments, for computing batch end offsets. */
 interface SegmentGraph {
 
-    /** Where a sealed segment has ended, in bytes; empty if it was deleted. */
+    /** Returns a sealed segment's length in bytes, or empty if it was deleted. */
     OptionalLong end(long segment);
 
-    /** The segments that have taken over from one; none if it takes data, or if the whole stream is sealed. */
+    /** Returns a segment's successors, or an empty list if the segment is active or the stream is sealed. */
     List<Successor> successors(long segment);
 }

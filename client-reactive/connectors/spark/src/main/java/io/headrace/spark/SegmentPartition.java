@@ -5,9 +5,10 @@ import io.headrace.client.SegmentRange;
 import org.apache.spark.sql.connector.read.InputPartition;
 
 /**
- * What one task reads.
+ * The input of one task.
  *
- * @param range the text of a {@link SegmentRange}, which begins and ends between events; it ends at {@link Long#MAX_VALUE} in real-time mode
+ * @param range a {@link SegmentRange} in text form, aligned to event boundaries; its end is {@link Long#MAX_VALUE} in
+ *     real-time mode
  */
 record SegmentPartition(String range) implements InputPartition {
 

@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 
-/** Asks the server about the segments of a stream. For one batch: what it has answered is not asked again. On the driver. */
+/**
+ * Fetches a stream's segment metadata from the server, caching successors for the duration of one batch. Runs on the
+ * driver.
+ */
 final class ServerSegments implements SegmentGraph {
     private final Administration streams;
     private final StreamName stream;
@@ -33,7 +36,7 @@ final class ServerSegments implements SegmentGraph {
         if (length.isPresent()) {
             return length;
         }
-        // If the stream is another one of the same name, this fails and says so.
+        // Throws a more specific error if the stream was recreated.
         successors(segment);
         loss.segmentDeleted(stream.toString(), segment);
         return OptionalLong.empty();

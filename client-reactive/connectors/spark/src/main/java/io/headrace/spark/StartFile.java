@@ -13,18 +13,22 @@ import org.apache.hadoop.fs.Path;
 import org.apache.spark.SparkContext;
 
 /**
- * Keeps in a checkpoint where a query has begun. Spark writes that down with the first batch only, and asks again if the driver ends
- * before: then "latest" would be elsewhere, and events would be missing.
+ * Persists a query's initial offsets in its checkpoint directory. Spark records offsets only with the first batch. If
+ * the driver exited before then, "latest" would be resolved again and events would be skipped.
  */
 final class StartFile {
     private final Path file;
 
-    /** @param folder for this source, in the checkpoint of the query */
+    /**
+     * Creates a store.
+     *
+     * @param folder this source's directory in the query checkpoint
+     */
     StartFile(String folder) {
         this.file = new Path(folder, "start.json");
     }
 
-    /** Where the query has begun; if this is the first time, {@code start} decides. */
+    /** Returns the stored initial offsets. On the first run, obtains them from {@code start} and stores them. */
     StreamOffsets begin(Supplier<StreamOffsets> start) {
         try {
             FileSystem files = file.getFileSystem(SparkContext.getOrCreate().hadoopConfiguration());
@@ -41,14 +45,14 @@ final class StartFile {
         }
     }
 
-    /** Under another name first, so that there is never a half of it. */
+    /** Writes to a temporary file and renames it, so that a partial file is never visible. */
     private void write(FileSystem files, String json) throws IOException {
         Path draft = new Path(file.getParent(), "." + file.getName() + "." + UUID.randomUUID());
         try (OutputStream out = files.create(draft)) {
             out.write(json.getBytes(StandardCharsets.UTF_8));
         }
         if (!files.rename(draft, file)) {
-            throw new IOException("cannot write " + file);
+            throw new IOException("failed to rename " + draft + " to " + file);
         }
     }
 }

@@ -15,11 +15,11 @@ import java.util.TreeMap;
 import org.apache.spark.sql.connector.read.streaming.Offset;
 
 /**
- * Places in streams, as Spark keeps them in checkpoints: {@code {"shop/orders":{"0":634}}}, by stream and segment, in bytes.
- * Equal places are equal text. A segment that was read to its end stays here until those that take over have begun.
+ * Byte offsets by stream and segment, as stored in Spark checkpoints: {@code {"shop/orders":{"0":634}}}. Equal offsets
+ * produce identical JSON. A fully read segment is retained until its successors have started.
  */
 final class StreamOffsets extends Offset {
-    /** For messages. */
+    /** Example JSON for error messages. */
     static final String EXAMPLE = "{\"shop/orders\":{\"0\":634}}";
 
     private final SortedMap<StreamName, StreamCut> cuts;
@@ -34,12 +34,16 @@ final class StreamOffsets extends Offset {
         return new StreamOffsets(all);
     }
 
-    /** An offset that Spark may have read from a checkpoint. */
+    /** Converts an offset that Spark may have loaded from a checkpoint. */
     static StreamOffsets of(Offset offset) {
         return offset instanceof StreamOffsets own ? own : parse(offset.json());
     }
 
-    /** @throws IllegalArgumentException if the text is not of that form */
+    /**
+     * Parses offsets from JSON.
+     *
+     * @throws IllegalArgumentException if the JSON is malformed
+     */
     static StreamOffsets parse(String json) {
         Map<StreamName, StreamCut> cuts = new LinkedHashMap<>();
         try {
@@ -49,26 +53,26 @@ final class StreamOffsets extends Offset {
             }
         } catch (DecodeException | IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "places in streams are written like " + EXAMPLE + ", not like " + json + ": " + e.getMessage(), e);
+                    "expected offsets in the form " + EXAMPLE + ", got " + json + ": " + e.getMessage(), e);
         }
         return of(cuts.values());
     }
 
     private static Map<Long, Long> offsets(Object segments) {
         if (!(segments instanceof JsonObject object)) {
-            throw new IllegalArgumentException("there are no segments in " + segments);
+            throw new IllegalArgumentException("expected a JSON object of segment offsets, got " + segments);
         }
         Map<Long, Long> offsets = new TreeMap<>();
         for (Map.Entry<String, Object> segment : object) {
             if (!(segment.getValue() instanceof Integer || segment.getValue() instanceof Long)) {
-                throw new IllegalArgumentException(segment.getValue() + " is not an offset");
+                throw new IllegalArgumentException("offset must be an integer, got " + segment.getValue());
             }
             offsets.put(Long.parseLong(segment.getKey()), ((Number) segment.getValue()).longValue());
         }
         return offsets;
     }
 
-    /** By stream. */
+    /** Returns the stream cuts by stream name. */
     SortedMap<StreamName, StreamCut> cuts() {
         return cuts;
     }

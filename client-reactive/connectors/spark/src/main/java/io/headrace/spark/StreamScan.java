@@ -7,7 +7,7 @@ import org.apache.spark.sql.connector.read.Scan;
 import org.apache.spark.sql.connector.read.streaming.MicroBatchStream;
 import org.apache.spark.sql.types.StructType;
 
-/** What a query reads: once, or again and again. */
+/** A batch or streaming scan of the subscribed streams. */
 final class StreamScan implements Scan {
     private final Options options;
     private final List<ReadColumn> columns;
@@ -31,12 +31,12 @@ final class StreamScan implements Scan {
 
     @Override
     public Batch toBatch() {
-        options.refuse("is for streaming queries", Options.MAX_BYTES_PER_TRIGGER);
+        options.refuse("is supported only in streaming queries", Options.MAX_BYTES_PER_TRIGGER);
         Bound start = Bound.of(options, Options.STARTING_OFFSETS, Options.STARTING_TIMESTAMP, Bound.EARLIEST);
         Bound end = Bound.of(options, Options.ENDING_OFFSETS, Options.ENDING_TIMESTAMP, Bound.LATEST);
         if (start == Bound.LATEST || end == Bound.EARLIEST) {
-            throw new IllegalArgumentException("there is nothing to read: \"" + Options.STARTING_OFFSETS
-                    + "\" cannot be latest, nor \"" + Options.ENDING_OFFSETS + "\" earliest");
+            throw new IllegalArgumentException("in a batch query, \"" + Options.STARTING_OFFSETS
+                    + "\" must not be latest and \"" + Options.ENDING_OFFSETS + "\" must not be earliest");
         }
         return new SegmentBatch(subscription, start, end, Partitioning.of(options), readers());
     }
@@ -44,7 +44,8 @@ final class StreamScan implements Scan {
     @Override
     public MicroBatchStream toMicroBatchStream(String checkpoint) {
         options.refuse(
-                "is for batch queries: this one ends when it is stopped, or with the trigger AvailableNow",
+                "is supported only in batch queries; to end a streaming query, stop it or use the"
+                        + " AvailableNow trigger",
                 Options.ENDING_OFFSETS,
                 Options.ENDING_TIMESTAMP);
         Bound start = Bound.of(options, Options.STARTING_OFFSETS, Options.STARTING_TIMESTAMP, Bound.LATEST);

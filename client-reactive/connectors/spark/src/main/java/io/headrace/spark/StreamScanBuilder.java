@@ -6,7 +6,7 @@ import org.apache.spark.sql.connector.read.Scan;
 import org.apache.spark.sql.connector.read.SupportsPushDownRequiredColumns;
 import org.apache.spark.sql.types.StructType;
 
-/** Learns from Spark which columns a query needs. */
+/** Builds a scan with column pruning. */
 final class StreamScanBuilder implements SupportsPushDownRequiredColumns {
     private final Options options;
     private List<ReadColumn> columns = List.of(ReadColumn.values());

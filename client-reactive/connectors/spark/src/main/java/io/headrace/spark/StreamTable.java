@@ -12,7 +12,7 @@ import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 
-/** Streams as a table: some to read, and one to write to. */
+/** Exposes streams as a readable and writable Spark table. */
 final class StreamTable implements SupportsRead, SupportsWrite {
     private final Options options;
 

@@ -10,8 +10,8 @@ import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.internal.connector.SupportsStreamingUpdateAsAppend;
 
 /**
- * Appends rows to streams, whatever the output mode of a query is: nothing that is stored is changed or deleted. So with the mode
- * "complete" each batch adds the whole result once more, as it is with Kafka.
+ * Builds a write that always appends, regardless of the output mode. Stored events are never changed or deleted, so in
+ * "complete" mode each batch appends the full result, as with Kafka.
  */
 final class StreamWriteBuilder implements SupportsTruncate, SupportsStreamingUpdateAsAppend {
     private final Options options;

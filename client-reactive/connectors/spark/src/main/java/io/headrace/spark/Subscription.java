@@ -11,22 +11,26 @@ import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
 /**
- * Which streams are read.
+ * The streams to read.
  *
- * @param named if there is no pattern
- * @param pattern for {@code scope/stream}, by which streams are found that come later, too
+ * @param named the explicitly listed streams, used if there is no pattern
+ * @param pattern a pattern for {@code scope/stream}, which also matches streams created later
  */
 record Subscription(List<StreamName> named, Optional<Pattern> pattern) {
-    /** @throws IllegalArgumentException if the options name no streams, or in two ways */
+    /**
+     * Parses the subscription options.
+     *
+     * @throws IllegalArgumentException unless exactly one of a stream list and a pattern is set
+     */
     static Subscription of(Options options) {
         Optional<String> pattern = options.text(Options.SUBSCRIBE_PATTERN);
         if (pattern.isPresent()) {
-            options.refuse("and \"" + Options.SUBSCRIBE_PATTERN + "\" exclude each other", Options.SUBSCRIBE);
+            options.refuse("and \"" + Options.SUBSCRIBE_PATTERN + "\" are mutually exclusive", Options.SUBSCRIBE);
             return new Subscription(List.of(), pattern.map(Subscription::compile));
         }
         String names = options.text(Options.SUBSCRIBE)
                 .orElseThrow(() -> new IllegalArgumentException("\"" + Options.SUBSCRIBE
-                        + "\" is missing: the streams to read, as scope/stream, with commas between them"));
+                        + "\" is missing; set it to a comma-separated list of scope/stream names"));
         List<StreamName> streams = Arrays.stream(names.split(","))
                 .map(String::strip)
                 .filter(name -> !name.isEmpty())
@@ -41,18 +45,18 @@ record Subscription(List<StreamName> named, Optional<Pattern> pattern) {
             return Pattern.compile(regex);
         } catch (PatternSyntaxException e) {
             throw new IllegalArgumentException(
-                    "\"" + Options.SUBSCRIBE_PATTERN + "\" is not a regular expression: " + e.getMessage(), e);
+                    "\"" + Options.SUBSCRIBE_PATTERN + "\" is not a valid regular expression: " + e.getMessage(), e);
         }
     }
 
-    /** The streams that there are now. On the driver. */
+    /** Returns the currently subscribed streams. Runs on the driver. */
     List<StreamName> streams(HeadraceClient client) {
         return pattern.map(fitting -> Answers.await(
                         StreamPatterns.find(client.administration(), fitting).toList()))
                 .orElse(named);
     }
 
-    /** Whether a stream belongs to this, if it is there. */
+    /** Returns whether a stream name matches this subscription, regardless of whether the stream exists. */
     boolean covers(StreamName stream) {
         return pattern.map(fitting -> fitting.matcher(stream.toString()).matches())
                 .orElseGet(() -> named.contains(stream));

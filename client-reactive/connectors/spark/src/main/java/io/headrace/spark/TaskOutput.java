@@ -6,15 +6,18 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** What an attempt of a task writes to one stream. */
+/** Writes a task attempt's events to one stream. */
 interface TaskOutput {
 
-    /** Writes an event; null is no routing key. */
+    /** Writes an event with an optional routing key. */
     Single<byte[]> write(@Nullable String key, byte[] event);
 
-    /** Called when all events are durable; waits. The id of the transaction that the driver has to commit, if there is one. */
+    /**
+     * Finishes the output and returns the ID of the transaction for the driver to commit, if any. Blocks. Called after
+     * all events are durable.
+     */
     Optional<UUID> finish();
 
-    /** The attempt has failed, or another one was faster. */
+    /** Aborts the output because the attempt failed or another attempt finished first. */
     void abort();
 }

@@ -11,7 +11,10 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Events that are seen when the driver commits their transaction. It ends with its lease if the executor does. */
+/**
+ * Writes events in a transaction that the driver commits. If the executor exits before preparing it, the transaction
+ * expires with its lease.
+ */
 final class TransactionOutput implements TaskOutput {
     private final Transaction<byte[]> transaction;
     private final String query;
@@ -40,8 +43,8 @@ final class TransactionOutput implements TaskOutput {
         return Completable.error(
                 cause.getCause() instanceof UnsupportedOperationException
                         ? new IllegalArgumentException(
-                                "this server cannot commit the transactions of a batch together: set \""
-                                        + Options.EXACTLY_ONCE + "\" to false, or use a newer server",
+                                "server does not support prepared transactions; set \"" + Options.EXACTLY_ONCE
+                                        + "\" to false or upgrade the server",
                                 cause)
                         : cause);
     }

@@ -6,21 +6,21 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events that were written and are not durable yet. A thread of Spark waits here while there are more than {@value #MAX_BYTES} bytes of
- * them. Remembers the first error, with which everything later fails.
+ * Tracks unacknowledged events and blocks the Spark thread while they exceed {@value #MAX_BYTES} bytes. After a write
+ * fails, all further calls throw the first error.
  */
 final class Unacknowledged {
-    /** Below what writers take, so that they refuse nothing. */
+    /** Lower than the writer's in-flight limit, so that writes are never rejected. */
     private static final int MAX_BYTES = 8 << 20;
 
-    /** What writers hold for an event beside its bytes, at least. */
+    /** The writer's minimum memory overhead per event. */
     private static final int OVERHEAD_BYTES = 100;
 
     // Guarded by this.
     private long bytes;
     private @Nullable Throwable failure;
 
-    /** Writes an event when there is room. */
+    /** Writes an event, blocking until there is capacity. */
     void write(Single<?> event, int length) throws IOException {
         long held = (long) length + OVERHEAD_BYTES;
         await(Math.max(0, MAX_BYTES - held));

@@ -7,9 +7,9 @@ import java.util.UUID;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 
 /**
- * What a task has written, for the driver.
+ * A task's commit message to the driver.
  *
- * @param transactions prepared ones, by stream; none if its events are seen already
+ * @param transactions the prepared transactions by stream, or empty for non-transactional writes
  */
 record Written(TreeMap<String, UUID> transactions) implements WriterCommitMessage {
 

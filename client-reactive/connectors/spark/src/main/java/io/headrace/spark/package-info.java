@@ -1,18 +1,19 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Streams as tables of Spark, under the format {@code headrace}.
+ * The {@code headrace} data source for Spark.
  *
- * <p>The driver plans: {@link io.headrace.spark.StreamScan} leads to {@link io.headrace.spark.SegmentBatch} for a job, and to
- * {@link io.headrace.spark.MicroBatches} for a query that goes on. Executors read: one {@link io.headrace.spark.RangeReader} for
- * each part of a segment. A micro-batch ends where a segment ends, and the segments that take over begin in the next one: so
- * no two tasks of a batch have the same routing key, and a key's events stay in order.
+ * <p>Reads are planned on the driver: {@link io.headrace.spark.StreamScan} creates a
+ * {@link io.headrace.spark.SegmentBatch} for a batch query or a {@link io.headrace.spark.MicroBatches} for a streaming
+ * query. Executors run one {@link io.headrace.spark.RangeReader} per segment range. A micro-batch stops at the end of a
+ * segment, and the successors start in the next batch. Tasks in a batch therefore never share a routing key, which
+ * preserves per-key order.
  *
- * <p>Executors write, too, each task with a transaction of its own ({@link io.headrace.spark.RowWriter}). The driver commits
- * those of a batch together, under the number of the batch ({@link io.headrace.spark.JobWrite}).
+ * <p>Each write task uses its own transaction ({@link io.headrace.spark.RowWriter}). The driver commits a batch's
+ * transactions together under the batch ID ({@link io.headrace.spark.JobWrite}).
  *
- * <p>Spark calls everything here on threads that may wait, and interrupts them when a query is stopped. In each JVM there is one
- * client for a server, which closes when no task has needed it for a while.
+ * <p>Spark calls this package on threads that may block, and interrupts them when a query stops. Each JVM has one
+ * client per server, which is closed after an idle timeout.
  */
 @NullMarked
 package io.headrace.spark;

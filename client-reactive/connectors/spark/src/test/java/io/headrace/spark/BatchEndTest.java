@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class BatchEndTest {
     private static final int CELLS = 8;
 
-    /** A stream in memory, with the parts of the key space in cells. */
+    /** An in-memory stream model whose key space is divided into cells. */
     private static final class ModelStream implements SegmentGraph {
         private record Segment(long id, int low, int high, List<Long> predecessors) {
             boolean overlaps(Segment other) {
@@ -47,7 +47,7 @@ final class BatchEndTest {
             current.add(segment);
         }
 
-        /** Replaces some neighbours by one to three segments. */
+        /** Replaces up to three adjacent segments with a random set of successors. */
         void scale(Random random) {
             current.sort((one, two) -> Integer.compare(one.low, two.low));
             int first = random.nextInt(current.size());
@@ -102,7 +102,7 @@ final class BatchEndTest {
         }
     }
 
-    /** Reads a stream batch by batch, and checks that each byte comes once and behind those of the same keys before it. */
+    /** Reads a stream in batches and checks that each byte is read exactly once, in order per key. */
     private static final class Reading {
         private final ModelStream stream;
         private final Map<Long, Long> read = new HashMap<>();
@@ -164,7 +164,7 @@ final class BatchEndTest {
         }
     }
 
-    /** As in checkpoints of other clients: of two segments that were merged, one was read to its end. */
+    /** Other clients' checkpoints may omit a fully read predecessor of a merged segment. */
     @Test
     void aStartThatLeavesOutWhatWasRead() {
         ModelStream stream = new ModelStream();

@@ -22,25 +22,25 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.Trigger;
 import scala.Tuple2;
 
-/** A driver in a process of its own, which copies a stream until it is killed, or until it has all. */
+/** A driver process that copies a stream until it is killed or has copied all available events. */
 final class CopyJob {
-    /** A setting with which a batch is not committed before Spark runs a task once more. */
+    /** A setting that blocks a batch's commit until Spark runs a second attempt of a task. */
     static final String HANGING = "spark.headrace.hanging=true";
 
-    /** Settings that begin so are further options for reading and writing. */
+    /** The prefix of settings that are passed to the source and sink as options. */
     static final String OPTION = "spark.headrace.option.";
 
-    /** Long enough for a driver to start and copy something. */
+    /** Long enough for a driver to start and copy some events. */
     static final long MINUTES = 4;
 
     private CopyJob() {}
 
     /**
-     * Starts one.
+     * Starts a driver.
      *
-     * @param folder for its log and checkpoint
-     * @param settings of Spark, each as {@code name=value}
-     * @param until {@code all} to end when it has all
+     * @param folder the directory for the log and checkpoint
+     * @param settings Spark settings, each as {@code name=value}
+     * @param until {@code all} to exit after copying all available events
      */
     static Process start(
             Path folder, List<String> settings, String controller, StreamName source, StreamName target, String until)
@@ -56,7 +56,7 @@ final class CopyJob {
                 until);
     }
 
-    /** Waits for a moment while a driver runs. */
+    /** Waits for a condition, and fails if the driver exits first. */
     static void await(Process driver, Path folder, BooleanSupplier moment) throws IOException {
         boolean came = Flowable.interval(100, TimeUnit.MILLISECONDS)
                 .map(tick -> moment.getAsBoolean())
@@ -66,12 +66,15 @@ final class CopyJob {
         assertThat(came).as(log(folder)).isTrue();
     }
 
-    /** What all of them have logged. */
+    /** Returns the combined log of all drivers. */
     static String log(Path folder) throws IOException {
         return Files.readString(SparkProcess.log(folder, CopyJob.class.getName()));
     }
 
-    /** Needs the controller, both streams, a checkpoint, and {@code all} to end when it has all. */
+    /**
+     * Runs the query. Arguments: controller, source, target, checkpoint location, and {@code all} to exit after copying
+     * all available events.
+     */
     public static void main(String[] args) throws Exception {
         try (SparkSession spark = SparkSession.builder()
                 .config("spark.driver.bindAddress", "127.0.0.1")
@@ -106,8 +109,8 @@ final class CopyJob {
     }
 
     /**
-     * With {@link #HANGING} the first attempt of a task stops at one of a thousand events, for ever. No lambda: that would load the
-     * types of all methods here, and the final jar has some of them under other names.
+     * With {@link #HANGING}, blocks a task's first attempt indefinitely on one event in a thousand. A lambda would load
+     * the types in all of the enclosing class's method signatures, some of which are relocated in the shaded jar.
      */
     private static final class Hang implements MapFunction<String, String> {
         private static final long serialVersionUID = 1L;

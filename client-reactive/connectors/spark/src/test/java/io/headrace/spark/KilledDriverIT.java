@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kills the driver of a query at the moments that matter: when tasks have prepared transactions, and when these were just committed. */
+/** Kills a query's driver at two critical points: after tasks prepare their transactions, and just after the commit. */
 @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
 final class KilledDriverIT extends SparkTest {
     private static final int KILLS = 6;
@@ -41,10 +41,10 @@ final class KilledDriverIT extends SparkTest {
         }
         copyRest(source, target);
         assertThat(stored(target)).isEqualTo(upTo(KILLS * 100));
-        System.out.println("batches that were repeated and left out: "
+        System.out.println("Skipped duplicate batches: "
                 + CopyJob.log(folder)
                         .lines()
-                        .filter(line -> line.contains("already: it is not written again"))
+                        .filter(line -> line.contains("skipping the duplicate batch"))
                         .count());
     }
 
@@ -56,7 +56,7 @@ final class KilledDriverIT extends SparkTest {
         write(source, 0, 100);
         killWhenPrepared(source, prepared);
         killWhenCommitted(source, committed);
-        // Longer than any transaction lives that is not prepared, and than the server remembers outcomes.
+        // Exceeds both the maximum lifetime of an unprepared transaction and the retention of transaction outcomes.
         Duration away = Duration.ofHours(25);
         try {
             SERVER.setClock(away);

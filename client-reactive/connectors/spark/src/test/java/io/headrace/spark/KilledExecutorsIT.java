@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Executors die while a query writes, and slow tasks run twice. */
+/** Kills executors while a query is writing, with speculative execution enabled. */
 @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
 final class KilledExecutorsIT extends SparkTest {
     private static final int KILLS = 4;

@@ -56,13 +56,13 @@ final class OptionsTest {
     @Test
     void wrongValues() {
         assertThatThrownBy(() -> options("exactlyOnce", "yes").flag("exactlyOnce", true))
-                .hasMessage("\"exactlyOnce\" must be true or false, not \"yes\"");
+                .hasMessage("\"exactlyOnce\" must be true or false, got \"yes\"");
         assertThatThrownBy(() -> options("maxBytesPerTrigger", "many").bytes("maxBytesPerTrigger"))
                 .hasMessageContaining("such as 64m");
         assertThat(options("maxBytesPerTrigger", "2k").bytes("maxBytesPerTrigger"))
                 .contains(2048L);
         assertThatThrownBy(() -> options("minPartitions", "0").number("minPartitions"))
-                .hasMessageContaining("above 0");
+                .hasMessageContaining("positive integer");
         assertThatThrownBy(() -> options().connection()).hasMessageContainingAll("\"controller\"", "tcp://");
         assertThatThrownBy(
                         () -> options("controller", "tcp://a:1", "user", "eve").connection())
@@ -78,7 +78,7 @@ final class OptionsTest {
         assertThat(fitting.covers(StreamName.of("other/orders"))).isFalse();
         assertThatThrownBy(() -> Subscription.of(options())).hasMessageContaining("\"subscribe\" is missing");
         assertThatThrownBy(() -> Subscription.of(options("subscribe", "a/b", "subscribePattern", "a/.*")))
-                .hasMessageContaining("exclude each other");
+                .hasMessageContaining("are mutually exclusive");
         assertThatThrownBy(() -> Subscription.of(options("subscribePattern", "a/(")))
                 .hasMessageContaining("\"subscribePattern\"");
         assertThatThrownBy(() -> Subscription.of(options("subscribe", "orders")))
@@ -95,7 +95,7 @@ final class OptionsTest {
         assertThatThrownBy(() -> bound("startingOffsets", "{\"a/b\":7}")).hasMessageContaining("\"startingOffsets\"");
         assertThatThrownBy(() -> bound("startingTimestamp", "2026-11-01")).hasMessageContaining("milliseconds");
         assertThatThrownBy(() -> bound("startingTimestamp", "0", "startingOffsets", "latest"))
-                .hasMessage("\"startingOffsets\" and \"startingTimestamp\" exclude each other");
+                .hasMessage("\"startingOffsets\" and \"startingTimestamp\" are mutually exclusive");
     }
 
     private static Bound bound(String... namesAndValues) {

@@ -32,7 +32,7 @@ final class ReadingIT extends SparkTest {
         return rows.selectExpr("CAST(value AS STRING)").as(Encoders.STRING()).collectAsList();
     }
 
-    /** Reads what there is, and goes on from a checkpoint; each batch as a list. */
+    /** Reads all available events, resuming from a checkpoint. Returns one list per batch. */
     private static List<List<String>> readAvailable(DataStreamReader reader, Path checkpoint) throws Exception {
         List<List<String>> batches = Collections.synchronizedList(new ArrayList<>());
         VoidFunction2<Dataset<Row>, Long> collect = (rows, id) -> batches.add(values(rows));
@@ -97,7 +97,7 @@ final class ReadingIT extends SparkTest {
                 .contains("0:40", "9:49");
     }
 
-    /** The server knows where events of different seconds begin. */
+    /** The server indexes event boundaries once per second. */
     @Test
     void partsOfSegments(@TempDir Path checkpoint) throws Exception {
         StreamName stream = stream("limited", 1);
@@ -162,7 +162,7 @@ final class ReadingIT extends SparkTest {
         write(stream, 1, 2);
         STREAMS.truncate(STREAMS.tail(stream).blockingGet()).blockingAwait();
         write(stream, 2, 3);
-        String message = "the segment 0 of " + stream + " was deleted";
+        String message = "segment 0 of " + stream + " was deleted";
         assertThatThrownBy(() ->
                         values(batch(stream).option("startingOffsets", begin).load()))
                 .hasStackTraceContaining(message)

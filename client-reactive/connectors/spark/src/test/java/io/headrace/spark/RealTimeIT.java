@@ -60,7 +60,7 @@ final class RealTimeIT extends SparkTest {
         scale(stream, 1);
         STREAMS.truncate(STREAMS.tail(stream).blockingGet()).blockingAwait();
         write(stream, 1, 2);
-        assertMissed(stream, "the segment 0 of " + stream + " was deleted");
+        assertMissed(stream, "segment 0 of " + stream + " was deleted");
     }
 
     @Test
@@ -83,7 +83,7 @@ final class RealTimeIT extends SparkTest {
         }
     }
 
-    /** Runs a task that was planned when the first segment still had all of its events. */
+    /** Runs a task that was planned before the first segment was truncated. */
     private static boolean hasRow(StreamName stream, boolean failOnDataLoss) throws IOException {
         ReaderFactory settings =
                 new ReaderFactory(ConnectionOptions.of(SERVER.controller()), List.of(), new DataLoss(failOnDataLoss));
@@ -92,7 +92,7 @@ final class RealTimeIT extends SparkTest {
         }
     }
 
-    /** The first events of a stream, when they are there. */
+    /** Waits for and returns the first events of a stream. */
     private static List<String> copied(StreamName stream, int number) {
         return CLIENT.reader(stream, Serializers.utf8())
                 .events()

@@ -33,8 +33,8 @@ final class RowFieldsTest {
         assertThat(fields.keyOf(row)).isEqualTo("k");
         assertThat(RowFields.of(TEXT, Optional.of("a/c")).streamOf(row)).isEqualTo("a/c");
         assertThat(fields.keyOf(empty)).isNull();
-        assertThatThrownBy(() -> fields.valueOf(empty)).hasMessageContaining("without a value");
-        assertThatThrownBy(() -> fields.streamOf(empty)).hasMessageContaining("without a stream");
+        assertThatThrownBy(() -> fields.valueOf(empty)).hasMessageContaining("\"value\" must not be null");
+        assertThatThrownBy(() -> fields.streamOf(empty)).hasMessageContaining("\"stream\" must not be null");
     }
 
     @Test
@@ -43,10 +43,10 @@ final class RowFieldsTest {
         StructType bytes = new StructType().add("value", DataTypes.BinaryType);
         assertThatThrownBy(() -> RowFields.of(new StructType().add("id", DataTypes.LongType), Optional.of("a/b")))
                 .hasMessageContainingAll("\"value\" is missing", "to_json");
-        assertThatThrownBy(() -> RowFields.of(number, Optional.of("a/b"))).hasMessageContaining("not BIGINT");
+        assertThatThrownBy(() -> RowFields.of(number, Optional.of("a/b"))).hasMessageContaining("got BIGINT");
         assertThatThrownBy(() -> RowFields.of(bytes, Optional.empty())).hasMessageContaining("\"stream\" is missing");
         assertThatThrownBy(() -> RowFields.of(bytes.add("key", DataTypes.BinaryType), Optional.of("a/b")))
-                .hasMessageContainingAll("\"key\" must be text", "CAST");
+                .hasMessageContainingAll("\"key\" must be STRING", "CAST");
         assertThatThrownBy(() -> RowFields.of(bytes, Optional.of("orders"))).hasMessageContaining("scope/stream");
     }
 }

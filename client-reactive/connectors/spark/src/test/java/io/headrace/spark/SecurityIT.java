@@ -68,7 +68,7 @@ final class SecurityIT extends SparkTest {
         }
     }
 
-    /** In it, what encrypts has other names than elsewhere. */
+    /** The TLS classes are relocated in the shaded jar, so it needs a separate test. */
     @Test
     @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
     void theFinalJarEncryptsAndLogsIn(@TempDir Path folder) throws Exception {

@@ -11,15 +11,19 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A cluster of Spark with two workers. They know this machine by two names: Spark never runs a task a second time on the host where the
- * first attempt is still running.
+ * A Spark cluster with two workers. They use different host names because Spark never runs a speculative attempt on the
+ * same host as the original.
  */
 final class SparkCluster implements AutoCloseable {
     private final List<Process> workers = new ArrayList<>();
     private final Process manager;
     private final String master;
 
-    /** @param folder for logs and the executors' files */
+    /**
+     * Starts the cluster.
+     *
+     * @param folder the directory for logs and executor files
+     */
     SparkCluster(Path folder) throws IOException {
         int port = TestPorts.next();
         master = "spark://127.0.0.1:" + port;
@@ -52,12 +56,12 @@ final class SparkCluster implements AutoCloseable {
         }
     }
 
-    /** Where drivers find it. */
+    /** Returns the master URL. */
     String master() {
         return master;
     }
 
-    /** Kills the executor of a worker, as soon as it has one. The worker starts another one. */
+    /** Waits for a worker's executor to start and kills it. The worker then starts a replacement. */
     void killExecutor(int worker) {
         ProcessHandle executor = Flowable.interval(100, TimeUnit.MILLISECONDS)
                 .concatMapStream(tick -> workers.get(worker).children())

@@ -13,9 +13,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A driver, or a part of a cluster, in a process of its own, with the final jar of the connector and the classes of these tests. */
+/** Launches a driver, master or worker process with the shaded connector jar and the test classes. */
 final class SparkProcess {
-    /** What the final jar is made of, and Spark does not have. */
+    /** Matches the class path entries that are bundled in the shaded jar and not provided by Spark. */
     private static final Pattern IN_FINAL_JAR =
             Pattern.compile(".*/(classes|headrace-[^/]*\\.jar|io/vertx/.*|io/reactivex/.*)");
 
@@ -26,8 +26,7 @@ final class SparkProcess {
             Path jar = built.filter(
                             file -> file.getFileName().toString().matches("headrace-connector-spark-[^a-z]*\\.jar"))
                     .findFirst()
-                    .orElseThrow(
-                            () -> new IOException("target has no jar of the connector: build it with mvn package"));
+                    .orElseThrow(() -> new IOException("connector jar not found in target; run mvn package"));
             return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
                     .filter(entry -> !IN_FINAL_JAR.matcher(entry).matches())
                     .collect(Collectors.joining(File.pathSeparator, jar + File.pathSeparator, ""));
@@ -37,8 +36,8 @@ final class SparkProcess {
     /**
      * Starts a program.
      *
-     * @param folder gets a log of the program's name
-     * @param settings of Spark, each as {@code name=value}
+     * @param folder the directory for the log file, which is named after the program
+     * @param settings Spark settings, each as {@code name=value}
      */
     static Process start(Path folder, List<String> settings, String program, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of(
@@ -54,13 +53,13 @@ final class SparkProcess {
                 .redirectErrorStream(true)
                 .redirectOutput(
                         ProcessBuilder.Redirect.appendTo(log(folder, program).toFile()));
-        // Spark looks for its jars there when it starts an executor; here the class path has them.
+        // Spark expects this directory when launching an executor, although the jars come from the class path.
         Files.createDirectories(folder.resolve("jars"));
         builder.environment().putAll(Map.of("SPARK_HOME", folder.toString(), "SPARK_SCALA_VERSION", "2.13"));
         return builder.start();
     }
 
-    /** Where a program writes to. */
+    /** Returns a program's log file. */
     static Path log(Path folder, String program) {
         return folder.resolve(program.substring(program.lastIndexOf('.') + 1) + ".log");
     }

@@ -25,13 +25,13 @@ import org.apache.spark.sql.DataFrameReader;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.DataStreamReader;
 
-/** One Spark, one server and one client for all tests of a JVM: they end with it. */
+/** Base class that shares one Spark session, server and client among all tests until the JVM exits. */
 abstract class SparkTest {
     static final HeadraceServer SERVER = HeadraceServer.start(folder());
 
     static final HeadraceClient CLIENT = HeadraceClient.connect(URI.create(SERVER.controller()));
 
-    /** Each task has three attempts. */
+    /** Allows three attempts per task. */
     static final SparkSession SPARK = SparkSession.builder()
             .master("local[2,3]")
             .config("spark.driver.bindAddress", "127.0.0.1")
@@ -53,7 +53,7 @@ abstract class SparkTest {
         }
     }
 
-    /** A stream in the scope {@code shop}. */
+    /** Creates a stream in scope {@code shop}. */
     static StreamName stream(String name, int segments) {
         StreamName stream = new StreamName("shop", name);
         STREAMS.createScope(stream.scope())
@@ -64,7 +64,7 @@ abstract class SparkTest {
         return stream;
     }
 
-    /** Writes {@code key:number} for ten keys and the numbers of a range, in their order. */
+    /** Writes {@code key:number} events for ten keys and each number in the range, in order. */
     static void write(StreamName stream, int from, int to) {
         Flowable<String> events = Flowable.range(from, to - from).concatMapIterable(number -> IntStream.range(0, 10)
                 .mapToObj(key -> key + ":" + number)
@@ -78,7 +78,7 @@ abstract class SparkTest {
         return event.substring(0, event.indexOf(':'));
     }
 
-    /** Replaces all segments of a stream by some of equal size. */
+    /** Scales a stream to the given number of equal segments. */
     static void scale(StreamName stream, int segments) {
         Set<Long> current = STREAMS.currentSegments(stream).blockingGet().stream()
                 .map(segment -> segment.id())
@@ -89,7 +89,7 @@ abstract class SparkTest {
         STREAMS.scale(stream, current, ranges).blockingAwait();
     }
 
-    /** Whether there are transactions that wait for the commit of a batch. */
+    /** Returns whether any prepared transactions are awaiting a batch commit. */
     static boolean hasPrepared(StreamName stream) {
         return CLIENT.transactions(stream)
                 .open()
@@ -97,14 +97,14 @@ abstract class SparkTest {
                 .blockingGet();
     }
 
-    /** How much was ever written to the present segments of a stream. */
+    /** Returns the total bytes written to a stream's current segments. */
     static long bytes(StreamName stream) {
         return STREAMS.tail(stream).blockingGet().offsets().values().stream()
                 .mapToLong(offset -> offset)
                 .sum();
     }
 
-    /** All events of a stream, each key's in their order. */
+    /** Returns the numbers stored in a stream, by key and in order. */
     static Map<String, List<Integer>> stored(StreamName stream) {
         return numbers(CLIENT.reader(stream, Serializers.utf8())
                 .until(STREAMS.tail(stream).blockingGet())
@@ -114,7 +114,7 @@ abstract class SparkTest {
                 .blockingGet());
     }
 
-    /** The numbers of each key, in the order of the events. */
+    /** Groups event numbers by key, preserving order. */
     static Map<String, List<Integer>> numbers(List<String> events) {
         return events.stream()
                 .collect(Collectors.groupingBy(
@@ -124,7 +124,7 @@ abstract class SparkTest {
                                 Collectors.toList())));
     }
 
-    /** What {@link #write} has written from 0 on. */
+    /** Returns the expected result of calling {@link #write} from 0 to {@code end}. */
     static Map<String, List<Integer>> upTo(int end) {
         List<Integer> numbers = IntStream.range(0, end).boxed().toList();
         return IntStream.range(0, 10).boxed().collect(Collectors.toMap(key -> Integer.toString(key), key -> numbers));

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class WritingIT extends SparkTest {
     private static final String[] KEY_AND_VALUE = {"split(text, ':')[0] AS key", "text AS value"};
 
-    /** As {@link SparkTest#write} does it, in two tasks, each with the events of its keys in their order. */
+    /** Generates the same events as {@link SparkTest#write} in two tasks, in order per key. */
     private static Dataset<Row> events(int numbers) {
         return SPARK.range(0, 10L * numbers, 1, 2)
                 .selectExpr("concat(id DIV " + numbers + ", ':', id % " + numbers + ") AS text");
@@ -56,7 +56,7 @@ final class WritingIT extends SparkTest {
         StreamName stream = stream("repeated-task", 2);
         MapFunction<String, String> failing = text -> {
             if (text.endsWith(":90") && TaskContext.get().attemptNumber() < 2) {
-                throw new IllegalStateException("this attempt of a test fails");
+                throw new IllegalStateException("injected task failure");
             }
             return text;
         };
@@ -85,7 +85,7 @@ final class WritingIT extends SparkTest {
         try (DataWriter<InternalRow> task =
                 job.createBatchWriterFactory(() -> 1).createWriter(0, 0)) {
             task.write(new GenericInternalRow(new Object[] {UTF8String.fromString("a")}));
-            // The driver never hears of it.
+            // The driver never receives this commit message.
             task.commit();
         }
         assertThat(hasPrepared(stream)).isTrue();
@@ -101,7 +101,7 @@ final class WritingIT extends SparkTest {
         copyAvailable(source, target, checkpoint);
         assertThat(stored(target)).isEqualTo(upTo(100));
 
-        // As if the driver had been killed before Spark noted that the batch was done.
+        // Simulates a driver crash before Spark records the batch as complete.
         forgetLastCommit(checkpoint);
         write(source, 100, 200);
         copyAvailable(source, target, checkpoint);
@@ -153,7 +153,7 @@ final class WritingIT extends SparkTest {
                         .option("stream", "shop/none")
                         .mode("append")
                         .save())
-                .hasStackTraceContaining("a column \"value\" is missing");
+                .hasStackTraceContaining("required column \"value\" is missing");
         assertThatThrownBy(() -> SPARK.read()
                         .format("headrace")
                         .option("subscribe", "a/b")

@@ -33,7 +33,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 
-/** An archive as a source: what it had at its newest point in time. */
+/** A mirror source that reads an archive's latest restore point. */
 public final class ArchiveSource implements Source {
     private static final Comparator<ByteString> ORDER = ByteString.unsignedLexicographicalComparator();
 
@@ -45,19 +45,22 @@ public final class ArchiveSource implements Source {
         this.files = files;
     }
 
-    /** Reads the newest point in time; {@link NotFoundException} if there is none. On the loop. */
+    /**
+     * Opens the latest restore point. Fails with {@link NotFoundException} if none exists. Must be called on the event
+     * loop.
+     */
     public static Future<Source> open(ChunkStorage storage, CallbackExecutor loop) {
         Files files = new Files(storage, loop);
         return Points.newest(files)
                 .map(newest -> newest.<Source>map(point -> new ArchiveSource(point.contents(), files))
-                        .orElseThrow(() -> new NotFoundException(
-                                "there is no archive: nothing was copied to this" + " address, or not all of it yet")));
+                        .orElseThrow(() ->
+                                new NotFoundException("archive not found: no backup to this address has completed")));
     }
 
     private static <T> Future<T> found(Map<?, T> all, Object name) {
         T one = all.get(name);
         return one == null
-                ? Future.failedFuture(new NotFoundException("the archive has no " + name))
+                ? Future.failedFuture(new NotFoundException("archive does not contain " + name))
                 : Future.succeededFuture(one);
     }
 
@@ -68,8 +71,8 @@ public final class ArchiveSource implements Source {
                         .filter(stream -> stream.scope().equals(scope))
                         .map(StreamName::name)
                         .toList())
-                : Future.failedFuture(
-                        new NotFoundException("the archive has no scope " + scope + ", only " + contents.scopes));
+                : Future.failedFuture(new NotFoundException(
+                        "archive does not contain scope " + scope + "; available scopes: " + contents.scopes));
     }
 
     @Override
@@ -125,7 +128,7 @@ public final class ArchiveSource implements Source {
         return found(contents.streams, stream).map(record -> {
             SegmentInArchive found = record.segment(segment);
             if (found == null) {
-                throw new NotFoundException("the archive has no segment " + segment + " of " + stream);
+                throw new NotFoundException("archive does not contain segment " + segment + " of stream " + stream);
             }
             return found;
         });
@@ -136,7 +139,7 @@ public final class ArchiveSource implements Source {
         return segment(stream, segment).map(SegmentInArchive::mark);
     }
 
-    /** It takes none. */
+    /** Does nothing, because an archive has no writers. */
     @Override
     public Future<Void> seal(StreamName stream) {
         return Future.succeededFuture();
@@ -195,9 +198,9 @@ public final class ArchiveSource implements Source {
                 }
             }
         } catch (InvalidProtocolBufferException e) {
-            throw new ProtocolException("the archive is damaged: entries of a table cannot be read: " + e);
+            throw new ProtocolException("archive is corrupt: cannot parse table entries: " + e);
         } catch (IOException e) {
-            throw new AssertionError(e); // it reads memory
+            throw new AssertionError(e); // in-memory reads cannot fail
         }
         return entries;
     }

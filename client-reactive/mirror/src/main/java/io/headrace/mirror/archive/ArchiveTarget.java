@@ -40,11 +40,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An archive as a target. What is copied is kept in files at once, but counts from the next point in time on, which {@link
- * #complete} writes.
+ * A mirror target that writes to an archive. Data is written to files immediately, but becomes visible only when
+ * {@link #complete} writes the next restore point.
  *
- * <p>Of several backups that have begun at the same point, the first one to write the next wins, since a name is created once. Only the
- * winner deletes, and only files that were there when it began or that it has written itself. The others fail.
+ * <p>If several backups start from the same restore point, the first to write the next one wins and the others fail,
+ * because a file name can be created only once. Only the winner deletes files, and only those that existed when it
+ * started or that it wrote itself.
  */
 public final class ArchiveTarget implements Target {
     private static final String DATA = "data/";
@@ -53,16 +54,19 @@ public final class ArchiveTarget implements Target {
     private final Contents contents;
     private final Source source;
 
-    /** Unique, since an earlier process may have left files, or may still be writing some. */
+    /**
+     * The file name prefix for this run. It must be unique because an earlier process may have left files or may still
+     * be writing.
+     */
     private final String run = DATA + UUID.randomUUID() + "/";
 
-    /** Files of the newest point in time; at first also those that other backups have not finished. */
+    /** The files referenced by the latest restore point. Initially also includes files from incomplete backups. */
     private Set<String> kept;
 
-    /** Number of the newest point in time; 0 if there is none. */
+    /** The number of the latest restore point, or 0 if none exists. */
     private int point;
 
-    /** One that may have been written or not; it comes before any other. */
+    /** A restore point whose write has an unknown outcome. It is retried before any other is written. */
     private @Nullable NextPoint unsure;
 
     private int lastFile;
@@ -77,15 +81,16 @@ public final class ArchiveTarget implements Target {
     }
 
     /**
-     * Goes on with what is there; changes nothing yet. {@link ConflictException} if the archive is of another mirror. On the loop.
+     * Opens an archive without modifying it. Fails with {@link ConflictException} if it belongs to a different mirror.
+     * Must be called on the event loop.
      */
     public static Future<Target> open(ChunkStorage storage, CallbackExecutor loop, UUID mirror) {
         Files files = new Files(storage, loop);
         return Points.newest(files).compose(newest -> {
             Contents contents = newest.map(Points.Point::contents).orElseGet(() -> new Contents(mirror));
             if (!contents.mirror.equals(mirror)) {
-                return Future.failedFuture(new ConflictException("the archive is of another source, as the mirror "
-                        + contents.mirror + ": use another address, or delete it"));
+                return Future.failedFuture(new ConflictException("archive belongs to a different source (mirror ID "
+                        + contents.mirror + "); use another address or delete the archive"));
             }
             int point = newest.map(Points.Point::number).orElse(0);
             return files.list(DATA).map(present -> new ArchiveTarget(files, contents, point, present));
@@ -112,7 +117,7 @@ public final class ArchiveTarget implements Target {
     private Future<Void> change(StreamName stream, Consumer<StreamRecord> change) {
         StreamRecord record = contents.streams.get(stream);
         if (record == null) {
-            return Future.failedFuture(new NotFoundException("the archive has no stream " + stream));
+            return Future.failedFuture(new NotFoundException("archive does not contain stream " + stream));
         }
         try {
             change.accept(record);
@@ -159,14 +164,15 @@ public final class ArchiveTarget implements Target {
         return kept(part, reader, new ArrayList<>())
                 .compose(pieces -> change(stream, part.segment(), record -> {
                     if (record.bounds().end() != part.from()) {
-                        throw new ConflictException("the archive has another end of " + stream);
+                        throw new ConflictException("archived segment of stream " + stream
+                                + " does not have the expected length " + part.from());
                     }
                     pieces.forEach(record::append);
                 }))
                 .map(part.to());
     }
 
-    /** Succeeds with the files that have everything. */
+    /** Writes the range to one or more files and returns the resulting pieces. */
     private Future<List<Piece>> kept(Stretch part, Reader reader, List<Piece> before) {
         long from =
                 before.isEmpty() ? part.from() : before.get(before.size() - 1).end();
@@ -200,7 +206,7 @@ public final class ArchiveTarget implements Target {
         return change(stream, StreamRecord::seal);
     }
 
-    /** Nobody else writes to an archive. */
+    /** Does nothing, because an archive has no other writers. */
     @Override
     public Future<Void> release(StreamName stream) {
         return Future.succeededFuture();
@@ -241,7 +247,7 @@ public final class ArchiveTarget implements Target {
         return Future.succeededFuture();
     }
 
-    /** Keeps all entries anew. */
+    /** Rewrites all entries of the table segment. */
     @Override
     public Future<Boolean> copy(TableName table, long segment, Entries entries) {
         return kept(entries, new byte[0], new ArrayList<>()).map(pages -> {
@@ -282,12 +288,15 @@ public final class ArchiveTarget implements Target {
                         .writeDelimitedTo(out);
             }
         } catch (IOException e) {
-            throw new AssertionError(e); // it writes to memory
+            throw new AssertionError(e); // in-memory writes cannot fail
         }
         return bytes;
     }
 
-    /** Writes a point in time, and deletes what this does not refer to. {@link ConflictException} if another backup has won. */
+    /**
+     * Writes a restore point and deletes unreferenced files. Fails with {@link ConflictException} if a concurrent
+     * backup completed first.
+     */
     @Override
     public Future<Void> complete() {
         NextPoint before = unsure;
@@ -315,6 +324,10 @@ public final class ArchiveTarget implements Target {
         });
     }
 
-    /** @param files that it refers to */
+    /**
+     * A serialized restore point.
+     *
+     * @param files the data files that it references
+     */
     private record NextPoint(ByteBuf bytes, Set<String> files) {}
 }

@@ -12,13 +12,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/** What an archive has at a point in time, but for the data. */
+/** The metadata of an archive at one restore point. */
 final class Contents {
     final UUID mirror;
     final Set<String> scopes = new TreeSet<>();
     final Map<StreamName, StreamRecord> streams = new TreeMap<>(Comparator.comparing(StreamName::toString));
 
-    /** By the stream that has the states of the group. */
+    /** Reader group configurations, keyed by the group's state stream. */
     final Map<StreamName, GroupConfig> groups = new TreeMap<>(Comparator.comparing(StreamName::toString));
 
     final Map<TableName, TableInArchive> tables = new TreeMap<>(Comparator.comparing(TableName::toString));
@@ -27,7 +27,7 @@ final class Contents {
         this.mirror = mirror;
     }
 
-    /** Names of all files that have data of this. */
+    /** Returns the names of all referenced data files. */
     Set<String> files() {
         Set<String> files = new HashSet<>();
         for (StreamRecord stream : streams.values()) {

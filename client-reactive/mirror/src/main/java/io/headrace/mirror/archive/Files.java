@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The files of an archive, each written as a whole. On the loop. */
+/** Reads and writes an archive's files. Each file is written in a single operation. Confined to the event loop. */
 final class Files {
     private static final int PAGE = 1_000;
 
@@ -40,19 +40,23 @@ final class Files {
     }
 
     private static HeadraceException error(StorageException failure) {
-        String message = "the archive: " + failure.getMessage();
+        String message = "archive storage error: " + failure.getMessage();
         return switch (failure.kind()) {
             case UNAVAILABLE, REFUSED -> new UnavailableException(message, failure);
             case ALREADY_EXISTS -> new ConflictException(message, failure);
-            // No NotFoundException, which would say that a stream or table was deleted.
+            // Avoid NotFoundException, which callers interpret as a deleted stream or table.
             case NOT_FOUND ->
                 new RejectedException(
-                        message + "; it is damaged, unless a backup into it has ended meanwhile", failure);
+                        message + "; the archive is corrupt or was modified by a concurrent backup", failure);
             default -> new RejectedException(message);
         };
     }
 
-    /** @param bytes heap memory; parts of it may belong to several buffers, so the storage must not release them */
+    /**
+     * Writes a file.
+     *
+     * @param bytes a heap buffer that may share components with other buffers, so the storage must not release it
+     */
     Future<Void> put(String name, ByteBuf bytes) {
         ByteBuf kept = Unpooled.unreleasableBuffer(bytes);
         return Files.<Done>asked(done -> storage.put(name, kept, executor, done))

@@ -2,9 +2,9 @@
 package io.headrace.mirror.archive;
 
 /**
- * Bytes of a segment that are a whole file.
+ * A segment range stored as one file.
  *
- * @param from offset of the first one in the segment
+ * @param from the segment offset of the first byte
  */
 record Piece(long from, long length, String file) {
     long end() {

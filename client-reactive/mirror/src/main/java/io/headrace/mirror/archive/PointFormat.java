@@ -31,7 +31,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** Converts a point in time from and to the bytes of its file; see {@code archive.proto}. */
+/** Serializes and deserializes restore points; see {@code archive.proto}. */
 final class PointFormat {
     private static final int FORMAT = 1;
 
@@ -99,21 +99,21 @@ final class PointFormat {
     }
 
     /**
-     * Reads one.
+     * Deserializes a restore point.
      *
-     * @throws ProtocolException if this is not one
-     * @throws RejectedException if it is of a later format
+     * @throws ProtocolException if the bytes are not a valid restore point
+     * @throws RejectedException if the format version is not supported
      */
     static Contents fromBytes(byte[] bytes) {
         ArchivePoint point;
         try {
             point = ArchivePoint.parseFrom(bytes);
         } catch (InvalidProtocolBufferException e) {
-            throw new ProtocolException("the archive is damaged: its newest point in time cannot be read: " + e);
+            throw new ProtocolException("archive is corrupt: cannot parse the latest restore point: " + e);
         }
         if (point.getFormat() != FORMAT) {
-            throw new RejectedException("the archive has the format " + point.getFormat() + ", and this version knows "
-                    + FORMAT + ": use a newer one");
+            throw new RejectedException(
+                    "unsupported archive format " + point.getFormat() + " (expected " + FORMAT + "); upgrade Headrace");
         }
         Contents contents = new Contents(UUID.fromString(point.getMirror()));
         contents.scopes.addAll(point.getScopesList());
@@ -152,7 +152,8 @@ final class PointFormat {
     private static SegmentInArchive fromProto(Map<Long, StreamSegment> ranges, ArchivedSegment segment) {
         StreamSegment range = ranges.get(segment.getSegmentId());
         if (range == null) {
-            throw new ProtocolException("the archive is damaged: a segment is in no epoch");
+            throw new ProtocolException(
+                    "archive is corrupt: segment " + segment.getSegmentId() + " does not belong to any epoch");
         }
         return new SegmentInArchive(
                 range,
@@ -170,7 +171,7 @@ final class PointFormat {
                 settings.getPrimaryKeyLength(),
                 settings.getSecondaryKeyLength(),
                 settings.getRolloverSizeBytes()));
-        // Version 0.1.0 has kept a table that got the name of a deleted one behind that one's segments.
+        // Version 0.1.0 stored the segments of a recreated table after those of the deleted table.
         List<ArchivedEntries> all = List.copyOf(new TreeMap<>(table.getSegmentsMap()).values());
         List<ArchivedEntries> last = all.subList(Math.max(0, all.size() - settings.getPartitionCount()), all.size());
         for (int id = 0; id < last.size(); id++) {

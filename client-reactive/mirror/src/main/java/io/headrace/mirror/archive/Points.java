@@ -10,11 +10,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The points in time of an archive. The highest number counts; the others go when a new one is there. */
+/**
+ * Reads and writes an archive's restore points. The highest-numbered point is current; older ones are deleted after a
+ * new one is written.
+ */
 final class Points {
     private static final String PREFIX = "points/";
 
-    /** The contents at one of them. */
+    /** A restore point's number and manifest. */
     record Point(int number, Contents contents) {}
 
     private Points() {}
@@ -34,8 +37,9 @@ final class Points {
     }
 
     /**
-     * Succeeds with the names of the points before it. May be repeated with the same bytes. {@link ConflictException} if there is another
-     * one of that number, or a higher one: the number may also be free because a later point has replaced it.
+     * Writes a restore point and returns the names of the earlier ones. Can be retried with the same bytes. Fails with
+     * {@link ConflictException} if a different point has the same or a higher number. Higher numbers are checked
+     * because a later backup may already have deleted the point with this number.
      */
     static Future<List<String>> write(Files files, int number, ByteBuf bytes) {
         String name = nameOf(number);
@@ -54,7 +58,7 @@ final class Points {
 
     private static ConflictException overtaken() {
         return new ConflictException(
-                "another backup into the archive has ended since this one began. Nothing is damaged: repeat this one,"
-                        + " and let one run at a time");
+                "a concurrent backup to this archive completed first; the archive is intact, so retry"
+                        + " and run only one backup at a time");
     }
 }

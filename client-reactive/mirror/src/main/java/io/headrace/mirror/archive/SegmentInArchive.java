@@ -6,9 +6,9 @@ import io.headrace.mirror.SegmentBounds;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A segment in an archive. */
+/** The metadata of an archived segment. */
 final class SegmentInArchive {
-    /** The value of a mark that is not set. */
+    /** Indicates that no mark is set. */
     static final long NO_MARK = Long.MIN_VALUE;
 
     private final StreamSegment segment;
@@ -22,7 +22,7 @@ final class SegmentInArchive {
         this.segment = segment;
     }
 
-    /** As it was kept. */
+    /** Creates an instance from stored metadata. */
     SegmentInArchive(StreamSegment segment, SegmentBounds bounds, long mark, List<Piece> pieces) {
         this.segment = segment;
         this.start = bounds.start();
@@ -48,12 +48,12 @@ final class SegmentInArchive {
         return List.copyOf(pieces);
     }
 
-    /** The one with the byte at an offset. */
+    /** Returns the piece that contains the given offset. */
     Piece pieceAt(long offset) {
         return pieces.stream()
                 .filter(piece -> piece.from() <= offset && offset < piece.end())
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("there is nothing at " + offset));
+                .orElseThrow(() -> new IllegalArgumentException("no archived data at offset " + offset));
     }
 
     void mark(long offset) {

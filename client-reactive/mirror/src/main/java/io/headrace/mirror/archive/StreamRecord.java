@@ -18,7 +18,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A stream in an archive, with its whole history. */
+/** The metadata of an archived stream, including its full epoch history. */
 final class StreamRecord {
     private final List<Epoch> history;
     private final SortedMap<Long, SegmentInArchive> segments = new TreeMap<>();
@@ -26,14 +26,14 @@ final class StreamRecord {
     private StreamConfiguration settings;
     private boolean isSealed;
 
-    /** A new one, with the segments of the last epoch. */
+    /** Creates an empty stream with the segments of the last epoch. */
     StreamRecord(StreamConfiguration settings, List<Epoch> history) {
         this.settings = settings;
         this.history = new ArrayList<>(history);
         last().segments().forEach(segment -> segments.put(segment.id(), new SegmentInArchive(segment)));
     }
 
-    /** As it was kept. */
+    /** Creates an instance from stored metadata. */
     StreamRecord(
             StreamConfiguration settings,
             List<Epoch> history,
@@ -67,7 +67,7 @@ final class StreamRecord {
         return segments.values();
     }
 
-    /** Null if it is deleted, or there never was one. */
+    /** Returns the segment, or null if it was deleted or never existed. */
     @Nullable
     SegmentInArchive segment(long id) {
         return segments.get(id);
@@ -77,7 +77,7 @@ final class StreamRecord {
         return isSealed;
     }
 
-    /** Empty if nothing is deleted. */
+    /** Returns the truncation cut, which is empty if the stream has not been truncated. */
     SortedMap<Long, Long> cut() {
         return Collections.unmodifiableSortedMap(head);
     }
@@ -95,13 +95,17 @@ final class StreamRecord {
         return Optional.ofNullable(segments.get(id)).map(SegmentInArchive::bounds);
     }
 
-    /** @throws ConflictException if it is not the next epoch, nor the present one */
+    /**
+     * Advances to the given epoch.
+     *
+     * @throws ConflictException if it is neither the current nor the next epoch
+     */
     void advance(Epoch next) {
         if (next.number() == last().number()) {
             return;
         }
         if (next.number() != last().number() + 1) {
-            throw new ConflictException("epoch " + next.number() + " does not follow " + last().number());
+            throw new ConflictException("cannot advance from epoch " + last().number() + " to epoch " + next.number());
         }
         for (StreamSegment segment : last().segments()) {
             SegmentInArchive record = segments.get(segment.id());
@@ -123,7 +127,11 @@ final class StreamRecord {
         });
     }
 
-    /** @throws ConflictException if the cut is not of this stream */
+    /**
+     * Truncates the stream at a cut.
+     *
+     * @throws ConflictException if the cut belongs to a different stream
+     */
     void truncate(Map<Long, Long> cut) {
         Map<Long, StreamSegment> named = new HashMap<>();
         history.stream()
@@ -132,10 +140,10 @@ final class StreamRecord {
                 .forEach(segment -> named.put(segment.id(), segment));
         if (named.size() != cut.size()) {
             throw new ConflictException(
-                    "the archive has another stream than the one that was truncated at " + cut.keySet());
+                    "truncation cut with segments " + cut.keySet() + " does not belong to the archived stream");
         }
-        // A controller also says 0 for a segment that the cut has not reached yet, since it follows another one of the
-        // cut.
+        // The controller also reports offset 0 for segments that the cut has not reached, which are successors of other
+        // segments in the cut.
         List<StreamSegment> reached = named.values().stream()
                 .filter(segment -> cut.getOrDefault(segment.id(), -1L) >= 0)
                 .filter(segment -> named.values().stream().noneMatch(other -> isBefore(other, segment)))
@@ -152,7 +160,7 @@ final class StreamRecord {
         });
     }
 
-    /** Of two segments that share keys, the one with the larger id is the later one. */
+    /** Returns whether {@code a} precedes {@code b}. Overlapping segments are ordered by ID. */
     private static boolean isBefore(StreamSegment a, StreamSegment b) {
         return a.id() < b.id() && overlap(a, b);
     }

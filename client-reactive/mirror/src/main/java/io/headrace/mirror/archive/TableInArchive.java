@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A table in an archive.
+ * The metadata of an archived table.
  *
- * @param segments the files of each segment, in the order of their keys
+ * @param segments the pages of each segment, in key order
  */
 record TableInArchive(TableConfiguration settings, Map<Long, List<Page>> segments) {
 
-    /** Entries that are a file. */
+    /** A page of entries stored as one file. */
     record Page(String file, long length, ByteString lastKey) {}
 
     TableInArchive(TableConfiguration settings) {

@@ -1,9 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * An archive in a long-term storage, as the target of a mirror that makes a backup, and as the source of one that restores it. Its
- * format is in {@code archive.proto}. Data are written first, then the point in time that refers to them. So a mirror that is
- * killed leaves the point before, and files that the next one deletes when it has written its point.
+ * Archives in long-term storage, used as the mirror target for backups and as the mirror source for restores. The
+ * format is defined in {@code archive.proto}. Data files are written before the restore point that references them, so
+ * an interrupted backup leaves the previous restore point intact. The next backup deletes the orphaned files after
+ * writing its own restore point. All code runs on the mirror's event loop.
  */
 @NullMarked
 package io.headrace.mirror.archive;

@@ -11,7 +11,7 @@ import io.headrace.codecs.wire.SegmentRequest.SealSegment;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
-/** The one segment of a stream of bytes. On the loop. */
+/** The single segment of a byte stream. Confined to the event loop. */
 public final class ByteSegment {
     private final Resources resources;
     private final StreamName stream;
@@ -22,7 +22,7 @@ public final class ByteSegment {
         this.stream = stream;
     }
 
-    /** The full name of the segment. Asks for it once, unless that fails. */
+    /** Resolves the qualified segment name. A successful lookup is cached. */
     public Future<String> name() {
         resources.loop().check();
         Future<String> known = name;
@@ -34,12 +34,12 @@ public final class ByteSegment {
         return asked;
     }
 
-    /** Where the segment begins and ends. */
+    /** Fetches the segment's start and end offsets. */
     public Future<StreamSegmentInfo> info() {
         return name().compose(segment -> Segments.info(resources, segment));
     }
 
-    /** Seals the segment. Succeeds also if it is sealed already. */
+    /** Seals the segment. Idempotent. */
     public Future<Void> seal() {
         return name().compose(segment -> resources
                 .stores()
@@ -49,11 +49,11 @@ public final class ByteSegment {
                         cause instanceof SealedException ? Future.succeededFuture() : Future.failedFuture(cause)));
     }
 
-    /** Deletes all bytes before an offset. Succeeds also if they have been deleted already. */
+    /** Deletes all bytes before {@code offset}. Idempotent. */
     public Future<Void> truncate(long offset) {
         return info().compose(info -> offset <= info.writeOffset()
                 ? Segments.truncate(resources, info.segment(), offset)
-                : Future.failedFuture(new IllegalArgumentException(
-                        info.segment() + " ends at " + info.writeOffset() + ", before " + offset)));
+                : Future.failedFuture(new IllegalArgumentException("truncation offset " + offset
+                        + " exceeds the length " + info.writeOffset() + " of segment " + info.segment())));
     }
 }

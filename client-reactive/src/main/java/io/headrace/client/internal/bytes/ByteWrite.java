@@ -12,9 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Writes one buffer, in pieces that the protocol allows, each time that somebody subscribes. */
+/** Writes a buffer on each subscription, split into pieces within the protocol's size limit. */
 public final class ByteWrite implements PendingEvent.Outcome {
-    /** Most bytes of a piece. */
+    /** The maximum piece size in bytes. */
     public static final int PIECE_BYTES = EventFrames.MAX_EVENT;
 
     private final AtomicInteger unfinished;
@@ -26,8 +26,8 @@ public final class ByteWrite implements PendingEvent.Outcome {
     }
 
     /**
-     * Takes the whole buffer or, if there is no room for it, nothing. An empty buffer is always taken, and becomes durable after all
-     * earlier bytes.
+     * Writes the entire buffer, or rejects it entirely if it would exceed the in-flight limit. An empty buffer is
+     * always accepted and completes once all earlier bytes are durable.
      */
     public static Completable of(StreamWriter writer, ByteBuffer bytes) {
         return Completable.create(done -> {
@@ -42,7 +42,7 @@ public final class ByteWrite implements PendingEvent.Outcome {
         });
     }
 
-    /** Copies of the bytes; at least one piece, which is empty if there are none. */
+    /** Copies the bytes into pieces. An empty buffer yields one empty piece. */
     public static List<byte[]> pieces(ByteBuffer bytes) {
         ByteBuffer left = bytes.duplicate();
         List<byte[]> pieces = new ArrayList<>();

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Byte streams: calls about the single segment of such a stream, and writes to it in pieces. On the loop. Nothing here
- * may put anything between the bytes of two pieces, or leave one out.
+ * Byte stream support: operations on the stream's single segment, and writes split into pieces. Runs on the event loop.
+ * Pieces must be stored contiguously, with no bytes inserted or omitted.
  */
 @NullMarked
 package io.headrace.client.internal.bytes;

@@ -28,13 +28,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Administration of streams. On the controller's loop. */
+/** Controller calls for stream administration. Confined to the event loop. */
 public final class AdminCalls {
 
     /**
-     * A scaling that has begun.
+     * A scaling operation that has started.
      *
-     * @param epoch to be passed to {@link #isScaled}
+     * @param epoch the epoch to pass to {@link #isScaled}
      */
     public record Scaling(int epoch, List<StreamSegment> newSegments) {
         public Scaling {
@@ -55,10 +55,10 @@ public final class AdminCalls {
                     case SUCCESS -> Future.succeededFuture(true);
                     case STREAM_EXISTS -> Future.succeededFuture(false);
                     case SCOPE_NOT_FOUND ->
-                        Future.failedFuture(new NotFoundException("there is no scope " + stream.scope()));
+                        Future.failedFuture(new NotFoundException("scope " + stream.scope() + " does not exist"));
                     case INVALID_STREAM_NAME ->
-                        Future.failedFuture(new RejectedException("no stream can be called " + stream.name()));
-                    default -> Future.failedFuture(ScopeCalls.failed("creating the stream " + stream));
+                        Future.failedFuture(new RejectedException("invalid stream name \"" + stream.name() + "\""));
+                    default -> Future.failedFuture(ScopeCalls.failed("create stream " + stream));
                 });
     }
 
@@ -73,7 +73,7 @@ public final class AdminCalls {
                         : Future.failedFuture(cause));
     }
 
-    /** The controller does not say why it refuses a cut. */
+    /** Determines why a truncation was rejected, since the controller's response does not include a reason. */
     private Future<String> whyRefused(StreamCut cut) {
         StreamMetadataCalls streams = new StreamMetadataCalls(controller);
         return streams.head(cut.stream()).compose(head -> streams.segmentsBetween(cut.stream(), head, Map.of())
@@ -86,20 +86,18 @@ public final class AdminCalls {
             SegmentName segment =
                     SegmentName.of(cut.stream().scope(), cut.stream().name(), id);
             if (!left.contains(id)) {
-                return "the stream " + cut.stream() + " cannot be truncated there: it has no segment "
-                        + segment.qualified()
-                        + " any more, so the data before this cut is deleted already; use a later one";
+                return "cannot truncate stream " + cut.stream() + ": segment " + segment.qualified()
+                        + " no longer exists, so the data before this cut is already deleted; use a later cut";
             }
             long begins = head.getOrDefault(id, 0L);
             if (place.getValue() >= 0 && place.getValue() < begins) {
-                return "the stream " + cut.stream() + " cannot be truncated there: " + segment.qualified()
-                        + " begins at " + begins + " by now, behind the " + place.getValue()
-                        + " of this cut; use a later one";
+                return "cannot truncate stream " + cut.stream() + ": segment " + segment.qualified()
+                        + " already starts at offset " + begins + ", after the requested offset " + place.getValue()
+                        + "; use a later cut";
             }
         }
-        return "the stream " + cut.stream()
-                + " cannot be truncated there: this cut does not lie within its data, or another"
-                + " truncation is running";
+        return "cannot truncate stream " + cut.stream()
+                + ": the cut is out of range, or another truncation is in progress";
     }
 
     public Future<Void> seal(StreamName stream) {
@@ -112,11 +110,11 @@ public final class AdminCalls {
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture();
                     case STREAM_NOT_FOUND, SCOPE_NOT_FOUND -> Future.failedFuture(noStream(stream));
-                    case STREAM_SEALED ->
-                        Future.failedFuture(new SealedException("the stream " + stream + " is sealed"));
+                    case STREAM_SEALED -> Future.failedFuture(new SealedException("stream " + stream + " is sealed"));
                     default ->
-                        Future.failedFuture(new ConflictException(method + ": the controller refused this for " + stream
-                                + ": its current state or the arguments do not allow it"));
+                        Future.failedFuture(
+                                new ConflictException(method + ": controller rejected the request for stream " + stream
+                                        + ": invalid stream state or arguments"));
                 });
     }
 
@@ -127,8 +125,8 @@ public final class AdminCalls {
                     case SUCCESS -> Future.succeededFuture(true);
                     case STREAM_NOT_FOUND -> Future.succeededFuture(false);
                     case STREAM_NOT_SEALED ->
-                        Future.failedFuture(new ConflictException("the stream " + stream + " is not sealed"));
-                    default -> Future.failedFuture(ScopeCalls.failed("deleting the stream " + stream));
+                        Future.failedFuture(new ConflictException("stream " + stream + " is not sealed"));
+                    default -> Future.failedFuture(ScopeCalls.failed("delete stream " + stream));
                 });
     }
 
@@ -145,7 +143,7 @@ public final class AdminCalls {
                 .recover(cause -> StreamMetadataCalls.missing(cause, stream));
     }
 
-    /** Begins to replace segments; fails if they are not the current ones or the ranges do not fit. */
+    /** Starts a scaling operation. Fails if the segments are not current or the new key ranges do not match them. */
     public Future<Scaling> scale(StreamName stream, Set<Long> segments, List<KeyRange> ranges) {
         ScaleRequest.Builder request = ScaleRequest.newBuilder()
                 .setStreamInfo(toProto(stream))
@@ -163,15 +161,15 @@ public final class AdminCalls {
                         Future.succeededFuture(
                                 new Scaling(reply.getEpoch(), StreamMetadataCalls.segments(reply.getSegmentsList())));
                     case PRECONDITION_FAILED ->
-                        Future.failedFuture(new ConflictException("segments " + segments + " of " + stream
-                                + " are not current segments, or the stream would have too few"));
+                        Future.failedFuture(new ConflictException("cannot scale stream " + stream + ": segments "
+                                + segments + " are not current, or too few segments would remain"));
                     default ->
-                        Future.failedFuture(new ConflictException("segments " + segments + " of " + stream
-                                + " cannot be replaced by " + ranges + " now"));
+                        Future.failedFuture(new ConflictException("segments " + segments + " of stream " + stream
+                                + " cannot currently be replaced by key ranges " + ranges));
                 });
     }
 
-    /** Whether a scaling is complete. */
+    /** Checks whether a scaling operation has completed. */
     public Future<Boolean> isScaled(StreamName stream, int epoch) {
         ScaleStatusRequest request = ScaleStatusRequest.newBuilder()
                 .setStreamInfo(toProto(stream))
@@ -183,11 +181,11 @@ public final class AdminCalls {
                     case SUCCESS -> Future.succeededFuture(true);
                     case IN_PROGRESS -> Future.succeededFuture(false);
                     case INVALID_INPUT -> Future.failedFuture(noStream(stream));
-                    default -> Future.failedFuture(ScopeCalls.failed("scaling the stream " + stream));
+                    default -> Future.failedFuture(ScopeCalls.failed("scale stream " + stream));
                 });
     }
 
     private static NotFoundException noStream(StreamName stream) {
-        return new NotFoundException("there is no stream " + stream);
+        return new NotFoundException("stream " + stream + " does not exist");
     }
 }

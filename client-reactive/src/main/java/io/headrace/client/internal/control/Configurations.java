@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Settings of streams as the controller reads and writes them. */
+/** Converts stream configurations to and from their protobuf representation. */
 public final class Configurations {
     private Configurations() {}
 
@@ -54,7 +54,7 @@ public final class Configurations {
 
     private static ScalingPolicy fromProto(io.headrace.codecs.control.ScalingPolicy policy) {
         int rate = policy.getTargetRate();
-        // Other clients may set a factor of 1; the server splits into 2 then.
+        // Other clients may set a scale factor of 1, which the server treats as 2.
         int splitInto = Math.max(2, policy.getScaleFactor());
         int minSegments = policy.getMinNumSegments();
         return switch (policy.getScaleType()) {
@@ -81,7 +81,7 @@ public final class Configurations {
 
     private static RetentionPolicy fromProto(io.headrace.codecs.control.RetentionPolicy policy) {
         long atLeast = policy.getRetentionParam();
-        // Other clients write "no upper bound" as the largest number.
+        // Other clients encode "no upper bound" as Long.MAX_VALUE.
         long atMost = policy.getRetentionMax() == Long.MAX_VALUE ? 0 : policy.getRetentionMax();
         return switch (policy.getRetentionType()) {
             case TIME -> new RetentionPolicy.ByTime(Duration.ofMillis(atLeast), Duration.ofMillis(atMost));

@@ -28,30 +28,30 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls the controller service, from one loop. A call that fails temporarily is retried at the next controller, until
- * the deadline.
+ * A gRPC client for the controller service, confined to one event loop. Transient failures are retried on the next
+ * controller until the deadline.
  */
 public final class Controller {
     private static final ServiceName SERVICE =
             ServiceName.create("io.pravega.controller.stream.api.grpc.v1", "ControllerService");
 
     /**
-     * Time for one of several controllers to answer. Then the next one is asked, which joins the work that was begun.
+     * The per-attempt timeout when several controllers are configured. The call then moves to the next controller,
+     * which joins the operation already in progress.
      */
     private static final Duration ATTEMPT = Duration.ofSeconds(5);
 
     /**
-     * Time without an answer after which the connection is tested. Less than {@link #ATTEMPT}, so that connections to
-     * several controllers are tested, too.
+     * How long to wait for a response before pinging the connection. Shorter than {@link #ATTEMPT}, so that connections
+     * are also checked when several controllers are configured.
      */
     private static final Duration SILENCE = Duration.ofSeconds(4);
 
-    /** Time to answer a ping. */
     private static final Duration PONG = Duration.ofSeconds(4);
 
     /**
-     * Time during which a call is retried after the controller first had no room for it. The reason may pass, such as too
-     * many waiting callers. It may also last, such as a full heap, and then the caller should hear of it.
+     * How long a call is retried after its first {@code RESOURCE_EXHAUSTED} status. The cause may be transient, such as
+     * too many waiting callers, but a persistent cause, such as a full heap, should be reported to the caller.
      */
     private static final Duration NO_ROOM = Duration.ofSeconds(5);
 
@@ -63,7 +63,7 @@ public final class Controller {
     private final Duration deadline;
     private final Optional<Credentials> credentials;
 
-    /** Connections that have brought an answer since they were last tested. */
+    /** Connections that have delivered a response since their last ping. */
     private final Set<HttpConnection> answering = Collections.newSetFromMap(new WeakHashMap<>());
 
     private int current;
@@ -82,10 +82,10 @@ public final class Controller {
     }
 
     /**
-     * Calls a method.
+     * Invokes a controller method.
      *
-     * @param method as the service calls it
-     * @param emptyAnswer tells of which type the answer is
+     * @param method the method name in the service definition
+     * @param emptyAnswer the default instance of the response type
      */
     public <Q extends Message, A extends Message> Future<A> call(String method, Q question, A emptyAnswer) {
         loop.check();
@@ -93,12 +93,12 @@ public final class Controller {
     }
 
     /**
-     * Closes a connection that does not answer a ping, so that all its calls are retried over a new one. Otherwise calls
-     * would keep a dead connection in use until the system gives it up, which takes many minutes.
+     * Pings a connection and closes it on timeout, so that its calls are retried on a new one. Otherwise a dead
+     * connection would stay in use until the OS times it out, which takes many minutes.
      *
-     * <p>A connection is tested once between two answers, because controllers of Pravega disconnect clients that send many
-     * pings. Before its first answer it is not tested: the server may still be starting, and would later execute each call
-     * that was given up.
+     * <p>At most one ping is sent between two responses, because Pravega controllers disconnect clients that ping too
+     * often. No ping is sent before the first response: the server may still be starting, and would later execute every
+     * abandoned call.
      */
     private void test(HttpConnection connection) {
         if (!answering.remove(connection)) {
@@ -120,7 +120,7 @@ public final class Controller {
         private final Backoff backoff = Loop.newBackoff();
         private final Promise<A> answer = Promise.promise();
 
-        /** When the controller first had no room for this call; null if it always had. */
+        /** The time of this call's first {@code RESOURCE_EXHAUSTED} status, or null if none was received. */
         private @Nullable Long fullSinceNanos;
 
         Call(String method, Q question, A emptyAnswer) {
@@ -143,10 +143,10 @@ public final class Controller {
             int asked = current;
             long patience = Math.max(1, patience());
             Promise<A> attempt = Promise.promise();
-            // Also while it connects, which a deadline of gRPC does not cover.
+            // Unlike the gRPC deadline, this timer also covers connection setup.
             Loop.Cancellable timer = loop.after(
                     Duration.ofNanos(patience),
-                    () -> attempt.tryFail("no answer within " + patience / 1_000_000 + " ms"));
+                    () -> attempt.tryFail("no response within " + patience / 1_000_000 + " ms"));
             client.request(controllers.get(asked), rpc)
                     .compose(request -> {
                         request.timeout(patience, TimeUnit.NANOSECONDS);
@@ -175,7 +175,10 @@ public final class Controller {
             return now - fullSinceNanos > NO_ROOM.toNanos();
         }
 
-        /** A controller that does not answer may have been stopped: where there are others, they are asked. */
+        /**
+         * Returns the timeout for one attempt. With several controllers the timeout is capped, so that the call can
+         * fail over from an unresponsive one.
+         */
         private long patience() {
             long left = endNanos - System.nanoTime();
             return controllers.size() == 1 ? left : Math.min(left, ATTEMPT.toNanos());
@@ -195,8 +198,7 @@ public final class Controller {
             Duration pause = backoff.nextWithJitter();
             if (System.nanoTime() + pause.toNanos() >= endNanos) {
                 answer.tryFail(new UnavailableException(
-                        method + " failed at the controller " + controllers.get(asked) + ": " + cause.getMessage(),
-                        cause));
+                        method + " failed on controller " + controllers.get(asked) + ": " + cause.getMessage(), cause));
                 return;
             }
             loop.after(pause, this::attempt);

@@ -27,7 +27,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** Reader groups, as the controller knows them. On the controller's loop. */
+/** Controller calls for reader groups. Confined to the event loop. */
 public final class GroupCalls {
     private static final long NO_CHECKPOINTS = -1;
 
@@ -37,12 +37,12 @@ public final class GroupCalls {
         this.controller = controller;
     }
 
-    /** Creates a group unless it exists. The result is the configuration that the controller has afterwards. */
+    /** Creates a group if it does not exist. Completes with the configuration stored by the controller. */
     public Future<GroupConfig> create(String scope, String group, GroupConfig config) {
         return created("createReaderGroup", scope, group, config);
     }
 
-    /** Keeps a group as it is at the source of a mirror. Its stream of states is not created. */
+    /** Replicates a group's configuration from a mirror source. Does not create the group's state stream. */
     public Future<GroupConfig> mirror(String scope, String group, GroupConfig config) {
         return created("mirrorReaderGroup", scope, group, config);
     }
@@ -52,10 +52,11 @@ public final class GroupCalls {
                 .call(method, toProto(scope, group, config), CreateReaderGroupResponse.getDefaultInstance())
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture(fromProto(reply.getConfig()));
-                    case SCOPE_NOT_FOUND -> Future.failedFuture(new NotFoundException("there is no scope " + scope));
+                    case SCOPE_NOT_FOUND ->
+                        Future.failedFuture(new NotFoundException("scope " + scope + " does not exist"));
                     case INVALID_RG_NAME ->
-                        Future.failedFuture(new RejectedException("no reader group can be called " + group));
-                    default -> Future.failedFuture(ScopeCalls.failed("creating the reader group " + group));
+                        Future.failedFuture(new RejectedException("invalid reader group name \"" + group + "\""));
+                    default -> Future.failedFuture(ScopeCalls.failed("create reader group " + group));
                 });
     }
 
@@ -65,13 +66,13 @@ public final class GroupCalls {
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture(fromProto(reply.getConfig()));
                     case RG_NOT_FOUND -> Future.failedFuture(noGroup(scope, group));
-                    default -> Future.failedFuture(ScopeCalls.failed("asking for the reader group " + group));
+                    default -> Future.failedFuture(ScopeCalls.failed("look up reader group " + group));
                 });
     }
 
     /**
-     * Gives a group new settings; the result is the new generation. {@link ConflictException} if it has another id or
-     * generation than {@code config} says.
+     * Updates a group's configuration and completes with the new generation. Fails with {@link ConflictException} if
+     * the group's ID or generation does not match {@code config}.
      */
     public Future<Long> update(String scope, String group, GroupConfig config) {
         return controller
@@ -84,12 +85,12 @@ public final class GroupCalls {
                     case RG_NOT_FOUND -> Future.failedFuture(noGroup(scope, group));
                     case INVALID_CONFIG ->
                         Future.failedFuture(new ConflictException(
-                                "the reader group " + scope + '/' + group + " was changed by somebody else meanwhile"));
-                    default -> Future.failedFuture(ScopeCalls.failed("changing the reader group " + group));
+                                "reader group " + scope + '/' + group + " was modified concurrently"));
+                    default -> Future.failedFuture(ScopeCalls.failed("update reader group " + group));
                 });
     }
 
-    /** Deletes a group; false if there is none of that id. */
+    /** Deletes a group. Completes with false if no group with the given ID exists. */
     public Future<Boolean> delete(String scope, String group, GroupConfig config) {
         ReaderGroupInfo info = info(scope, group).toBuilder()
                 .setReaderGroupId(config.id().toString())
@@ -100,11 +101,11 @@ public final class GroupCalls {
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture(true);
                     case RG_NOT_FOUND -> Future.succeededFuture(false);
-                    default -> Future.failedFuture(ScopeCalls.failed("deleting the reader group " + group));
+                    default -> Future.failedFuture(ScopeCalls.failed("delete reader group " + group));
                 });
     }
 
-    /** Tells the controller that a group no longer needs the data before a cut. */
+    /** Notifies the controller that a group no longer needs the data before {@code cut}. */
     public Future<Void> release(String scope, String group, GroupConfig config, StreamCut cut) {
         SubscriberStreamCut request = SubscriberStreamCut.newBuilder()
                 .setSubscriber(scope + '/' + group)
@@ -117,15 +118,18 @@ public final class GroupCalls {
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture();
                     case STREAM_NOT_FOUND ->
-                        Future.failedFuture(new NotFoundException("there is no stream " + cut.stream()));
+                        Future.failedFuture(new NotFoundException("stream " + cut.stream() + " does not exist"));
                     case SUBSCRIBER_NOT_FOUND, STREAM_CUT_NOT_VALID, GENERATION_MISMATCH ->
-                        Future.failedFuture(new ConflictException("the reader group " + scope + '/' + group
-                                + " cannot release " + cut.stream() + ": " + reply.getStatus()));
-                    default -> Future.failedFuture(ScopeCalls.failed("releasing " + cut.stream()));
+                        Future.failedFuture(new ConflictException("reader group " + scope + '/' + group
+                                + " cannot release data in stream " + cut.stream() + ": " + reply.getStatus()));
+                    default -> Future.failedFuture(ScopeCalls.failed("release data in stream " + cut.stream()));
                 });
     }
 
-    /** The cut before which a group does not need a stream; empty if it does not hold back the stream's retention. */
+    /**
+     * Fetches the cut up to which a group has released a stream. The result is empty if the group does not constrain
+     * the stream's retention.
+     */
     public Future<Optional<StreamCut>> released(String scope, String group, StreamName stream) {
         return controller
                 .call("listSubscribers", StreamMetadataCalls.toProto(stream), SubscribersResponse.getDefaultInstance())
@@ -138,13 +142,14 @@ public final class GroupCalls {
                                         : Optional.of(new StreamCut(
                                                 stream, reply.getReleased(at).getCutMap())));
                     }
-                    case STREAM_NOT_FOUND -> Future.failedFuture(new NotFoundException("there is no stream " + stream));
-                    default -> Future.failedFuture(ScopeCalls.failed("listing the subscribers of " + stream));
+                    case STREAM_NOT_FOUND ->
+                        Future.failedFuture(new NotFoundException("stream " + stream + " does not exist"));
+                    default -> Future.failedFuture(ScopeCalls.failed("list subscribers of stream " + stream));
                 });
     }
 
     private static NotFoundException noGroup(String scope, String group) {
-        return new NotFoundException("there is no reader group " + scope + '/' + group);
+        return new NotFoundException("reader group " + scope + '/' + group + " does not exist");
     }
 
     private static ReaderGroupInfo info(String scope, String group) {

@@ -29,17 +29,17 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * What a mirror asks of its target. Each step may be repeated: it succeeds if it is in force already. Steps fail with {@link
- * ConflictException} if the stream is not this mirror's, or is not where the step begins; with {@link NotFoundException}
- * without the stream, or the scope of a new one. On the controller's loop.
+ * Controller calls from a mirror to its target. All steps are idempotent. A step fails with {@link ConflictException}
+ * if the stream does not belong to this mirror or is not in the expected state, and with {@link NotFoundException} if
+ * the stream, or the scope of a new stream, does not exist. Confined to the event loop.
  */
 public final class MirrorCalls {
 
     /**
-     * The segments of a stream from one scaling to the next.
+     * A stream's segments between two scaling operations.
      *
-     * @param number from 0
-     * @param createdMillis since 1970
+     * @param number the epoch number, starting at 0
+     * @param createdMillis the creation time in milliseconds since the Unix epoch
      */
     public record Epoch(int number, long createdMillis, List<StreamSegment> segments) {
         public Epoch {
@@ -48,34 +48,38 @@ public final class MirrorCalls {
     }
 
     /**
-     * A stream at the target.
+     * The state of a stream on the target.
      *
-     * @param mirror empty if the stream is released, or never was a mirrored one
-     * @param epoch number of the current one
+     * @param mirror the mirror ID; empty if the stream has been released or was never mirrored
+     * @param epoch the current epoch number
      */
     public record State(Optional<UUID> mirror, int epoch) {}
 
     /**
-     * How far a stream is behind its source.
+     * A stream's replication lag.
      *
-     * @param missingBytes that the source has and the target has not
-     * @param behind since the target last had everything
+     * @param missingBytes the number of bytes not yet copied to the target
+     * @param behind the time since the target was last caught up
      */
     public record Lag(StreamName stream, long missingBytes, Duration behind) {}
 
     private final Controller controller;
     private final UUID mirror;
 
-    /** @param mirror its id; those of its writers have the same upper half */
+    /**
+     * Creates an instance for one mirror.
+     *
+     * @param mirror the mirror ID, whose upper 64 bits are shared by the mirror's writer IDs
+     */
     public MirrorCalls(Controller controller, UUID mirror) {
         this.controller = controller;
         this.mirror = mirror;
     }
 
     /**
-     * Creates a mirrored stream; no effect if this mirror has created it already.
+     * Creates a mirrored stream. Has no effect if this mirror has already created it.
      *
-     * @param history all epochs from 0 on. Only the segments of the last one are created
+     * @param history all epochs, starting at 0; only the last epoch's segments are created
      */
     public Future<State> begin(StreamName stream, StreamConfiguration settings, List<Epoch> history) {
         MirrorBegin.Builder begin = MirrorBegin.newBuilder().setConfiguration(Configurations.toProto(stream, settings));
@@ -83,19 +87,19 @@ public final class MirrorCalls {
         return take(step(stream).setBegin(begin));
     }
 
-    /** Puts settings in force. No segment is replaced because of them. */
+    /** Applies a stream configuration without replacing any segments. */
     public Future<State> configure(StreamName stream, StreamConfiguration settings) {
         return take(step(stream).setConfigure(Configurations.toProto(stream, settings)));
     }
 
-    /** Begins the next epoch, and seals the segments that are not in it. */
+    /** Starts the next epoch and seals the segments that are not part of it. */
     public Future<State> advance(StreamName stream, Epoch next) {
         return take(step(stream).setAdvance(toProtoEpoch(next)));
     }
 
     /**
-     * Says that everything before an offset of a segment is gone at the source, so it goes here, too. If the segment is shorter
-     * here, it begins and ends there from now on.
+     * Discards a segment's data before {@code offset}, because the source no longer has it. If the target segment is
+     * shorter, both its start and its end move to that offset.
      */
     public Future<State> skip(StreamName stream, long segmentId, long offset) {
         SegmentOffset place = SegmentOffset.newBuilder()
@@ -105,7 +109,7 @@ public final class MirrorCalls {
         return take(step(stream).setSkip(place));
     }
 
-    /** Moves the head to that of the source. What has not been copied before it is skipped. */
+    /** Truncates the stream to the source's head, skipping any earlier data that has not been copied. */
     public Future<State> truncate(StreamCut cut) {
         return take(step(cut.stream()).setTruncate(toProto(cut.stream(), cut.offsets())));
     }
@@ -115,8 +119,8 @@ public final class MirrorCalls {
     }
 
     /**
-     * Tells of the newest watermark that has been copied (see {@link io.headrace.client.internal.read.WatermarkReader#last}). To be
-     * called before {@link #release}: the stream's own watermarks follow this one.
+     * Records the latest copied watermark (see {@link io.headrace.client.internal.read.WatermarkReader#last}). Must be
+     * called before {@link #release}, because the stream's own watermarks continue from this one.
      */
     public Future<State> note(StreamName stream, Watermark last) {
         MirrorWatermark.Builder note =
@@ -125,12 +129,12 @@ public final class MirrorCalls {
         return take(step(stream).setNote(note));
     }
 
-    /** Makes the stream an ordinary one, which takes every writer. */
+    /** Converts the stream to a regular stream that accepts any writer. */
     public Future<State> release(StreamName stream) {
         return take(step(stream).setRelease(true));
     }
 
-    /** What a stream is at the target; {@link NotFoundException} if there is none. */
+    /** Fetches a stream's state on the target. Fails with {@link NotFoundException} if the stream does not exist. */
     public Future<State> state(StreamName stream) {
         return controller
                 .call("getMirror", toProto(stream), MirrorState.getDefaultInstance())
@@ -139,14 +143,14 @@ public final class MirrorCalls {
     }
 
     /**
-     * Keeps a reader group as it is at the source, with its id and generation; its subscriptions follow. The group's stream
-     * is mirrored like any other. The result is what the target has afterwards.
+     * Replicates a reader group from the source, including its ID, generation and subscriptions. The group's state
+     * stream is mirrored like any other stream. Completes with the configuration stored on the target.
      */
     public Future<GroupConfig> group(String scope, String group, GroupConfig config) {
         return new GroupCalls(controller).mirror(scope, group, config);
     }
 
-    /** Tells the target how far it is behind, which its metrics show for some seconds. */
+    /** Reports the replication lag to the target, which exposes it in its metrics for several seconds. */
     public Future<Void> noteLags(List<Lag> lags) {
         MirrorLags.Builder request = MirrorLags.newBuilder();
         lags.forEach(lag -> request.addLag(MirrorLag.newBuilder()

@@ -5,7 +5,7 @@ import io.vertx.grpc.client.GrpcClientResponse;
 import io.vertx.grpc.client.InvalidStatusException;
 import io.vertx.grpc.common.GrpcStatus;
 
-/** An error that a controller answered. The message is the status, followed by the controller's own words. */
+/** An error status returned by a controller. The message consists of the status and the controller's description. */
 final class Refusal extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -16,7 +16,7 @@ final class Refusal extends RuntimeException {
         this.status = status;
     }
 
-    /** Adds the controller's message to the failure of a call, since Vert.x keeps the two apart. */
+    /** Combines a call failure with the controller's status message, which Vert.x exposes separately. */
     static Throwable of(Throwable cause, GrpcClientResponse<?, ?> answer) {
         if (cause instanceof InvalidStatusException refused) {
             String reason = answer.statusMessage();

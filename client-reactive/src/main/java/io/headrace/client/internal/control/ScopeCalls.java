@@ -21,7 +21,7 @@ import io.headrace.codecs.control.StreamsInScopeResponse;
 import io.headrace.codecs.control.StreamsInScopeWithTagRequest;
 import io.vertx.core.Future;
 
-/** Administration of scopes, and what is in them. On the controller's loop. */
+/** Controller calls for managing scopes and listing their contents. Confined to the event loop. */
 public final class ScopeCalls {
     private final Controller controller;
 
@@ -37,7 +37,7 @@ public final class ScopeCalls {
                     case SCOPE_EXISTS -> Future.succeededFuture(false);
                     case INVALID_SCOPE_NAME ->
                         Future.failedFuture(new RejectedException(Errors.badName(scope, "scope")));
-                    default -> Future.failedFuture(failed("creating the scope " + scope));
+                    default -> Future.failedFuture(failed("create scope " + scope));
                 });
     }
 
@@ -51,8 +51,8 @@ public final class ScopeCalls {
                     case SUCCESS -> Future.succeededFuture(true);
                     case SCOPE_NOT_FOUND -> Future.succeededFuture(false);
                     case SCOPE_NOT_EMPTY ->
-                        Future.failedFuture(new ConflictException("the scope " + scope + " is not empty"));
-                    default -> Future.failedFuture(failed("deleting the scope " + scope));
+                        Future.failedFuture(new ConflictException("scope " + scope + " is not empty"));
+                    default -> Future.failedFuture(failed("delete scope " + scope));
                 });
     }
 
@@ -100,13 +100,13 @@ public final class ScopeCalls {
                                 .map(info -> new StreamName(info.getScope(), info.getStream()))
                                 .toList(),
                         reply.getContinuationToken().getToken()));
-            case SCOPE_NOT_FOUND -> Future.failedFuture(new NotFoundException("there is no scope " + scope));
-            default -> Future.failedFuture(failed("listing the scope " + scope));
+            case SCOPE_NOT_FOUND -> Future.failedFuture(new NotFoundException("scope " + scope + " does not exist"));
+            default -> Future.failedFuture(failed("list streams in scope " + scope));
         };
     }
 
     static HeadraceException failed(String what) {
-        return new UnavailableException(what + " failed at the controller, which gave no reason");
+        return new UnavailableException("controller failed to " + what + " (no reason given)");
     }
 
     private static ScopeInfo info(String scope) {

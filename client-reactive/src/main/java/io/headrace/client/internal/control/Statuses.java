@@ -8,11 +8,11 @@ import io.headrace.client.RejectedException;
 import io.headrace.client.UnavailableException;
 import io.vertx.grpc.common.GrpcStatus;
 
-/** Maps gRPC statuses to the client's errors. */
+/** Maps gRPC statuses to client exceptions. */
 final class Statuses {
     private Statuses() {}
 
-    /** Whether a retry would get the same answer. */
+    /** Returns whether a retry would fail with the same status. */
     static boolean isFinal(GrpcStatus status) {
         return switch (status) {
             case NOT_FOUND,
@@ -28,7 +28,7 @@ final class Statuses {
     }
 
     static HeadraceException toError(Refusal refusal, String method) {
-        String message = method + ": the controller answered " + refusal.getMessage();
+        String message = method + ": controller returned " + refusal.getMessage();
         return switch (refusal.status()) {
             case NOT_FOUND -> new NotFoundException(message);
             case ALREADY_EXISTS, FAILED_PRECONDITION -> new ConflictException(message);

@@ -30,9 +30,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Calls of the controller about streams, for writers and readers. On the controller's loop. */
+/** Controller calls that provide stream metadata to writers and readers. Confined to the event loop. */
 public final class StreamMetadataCalls {
-    /** The misspelt name, which servers of Pravega before 0.13 know, too. */
+    /** Uses the misspelled method name for compatibility with Pravega servers before 0.13. */
     private static final String SUCCESSORS = "getSegmentsImmediatlyFollowing";
 
     private final Controller controller;
@@ -41,7 +41,7 @@ public final class StreamMetadataCalls {
         this.controller = controller;
     }
 
-    /** The segments that take data now; none if the stream is sealed. */
+    /** Fetches the currently writable segments. The result is empty if the stream is sealed. */
     public Future<List<StreamSegment>> currentSegments(StreamName stream) {
         return controller
                 .call("getCurrentSegments", toProto(stream), SegmentRanges.getDefaultInstance())
@@ -49,7 +49,7 @@ public final class StreamMetadataCalls {
                 .recover(cause -> missing(cause, stream));
     }
 
-    /** The segments of one epoch. */
+    /** Fetches the segments of an epoch. */
     public Future<List<StreamSegment>> epochSegments(StreamName stream, int epoch) {
         GetEpochSegmentsRequest request = GetEpochSegmentsRequest.newBuilder()
                 .setStreamInfo(toProto(stream))
@@ -61,12 +61,15 @@ public final class StreamMetadataCalls {
                 .recover(cause -> missing(cause, stream));
     }
 
-    /** Where the oldest data of the stream begins, by segment id. */
+    /** Fetches the offsets of the oldest retained data, keyed by segment ID. */
     public Future<SortedMap<Long, Long>> head(StreamName stream) {
         return at(stream, 0);
     }
 
-    /** Where the data begins that was written at a time or later, by segment id; 0 stands for the oldest data. */
+    /**
+     * Fetches the offsets of the first data written at or after {@code millis}, keyed by segment ID. A time of 0
+     * selects the oldest retained data.
+     */
     public Future<SortedMap<Long, Long>> at(StreamName stream, long millis) {
         GetSegmentsRequest request = GetSegmentsRequest.newBuilder()
                 .setStreamInfo(toProto(stream))
@@ -83,7 +86,7 @@ public final class StreamMetadataCalls {
                 .recover(cause -> missing(cause, stream));
     }
 
-    /** When the first byte behind each place was written, in milliseconds, by segment id. */
+    /** Fetches the write time in milliseconds of the byte at each offset, keyed by segment ID. */
     public Future<Map<Long, Long>> times(StreamName stream, Map<Long, Long> places) {
         return controller
                 .call("getTimesOfCut", toProto(stream, places), TimesOfCut.getDefaultInstance())
@@ -91,7 +94,10 @@ public final class StreamMetadataCalls {
                 .recover(cause -> missing(cause, stream));
     }
 
-    /** Where events begin, at these places or not far behind them, by segment id; without segments that are gone. */
+    /**
+     * Fetches event boundaries at or shortly after the given offsets, keyed by segment ID. Deleted segments are
+     * omitted.
+     */
     public Future<Map<Long, Long>> eventsFrom(StreamName stream, Map<Long, Long> places) {
         return controller
                 .call(
@@ -102,7 +108,10 @@ public final class StreamMetadataCalls {
                 .recover(cause -> missing(cause, stream));
     }
 
-    /** Ids of all segments with data between two cuts. Empty cuts stand for the beginning and for the current end. */
+    /**
+     * Fetches the IDs of all segments with data between two cuts. An empty {@code from} denotes the head, and an empty
+     * {@code to} the current tail.
+     */
     public Future<List<Long>> segmentsBetween(StreamName stream, Map<Long, Long> from, Map<Long, Long> to) {
         StreamCutRange request = StreamCutRange.newBuilder()
                 .setStreamInfo(toProto(stream))
@@ -118,8 +127,8 @@ public final class StreamMetadataCalls {
     }
 
     /**
-     * The segments that take over from one that is sealed; none if the stream is sealed. {@link NotFoundException} if the
-     * stream was deleted, even if there is another one of that name.
+     * Fetches the successors of a sealed segment. The result is empty if the stream is sealed. Fails with
+     * {@link NotFoundException} if the stream was deleted, even if it has since been recreated.
      */
     public Future<List<Successor>> successors(StreamName stream, long segmentId) {
         return controller
@@ -130,11 +139,11 @@ public final class StreamMetadataCalls {
                 .recover(cause -> Future.failedFuture(
                         cause instanceof NotFoundException
                                 ? new NotFoundException(
-                                        "the stream " + stream + " was deleted, and possibly created again", cause)
+                                        "stream " + stream + " was deleted and may have been recreated", cause)
                                 : cause));
     }
 
-    /** The store that owns a segment of a stream or table. */
+    /** Looks up the segment store that owns a stream or table segment. */
     public Future<HostAndPort> ownerOf(SegmentName segment) {
         SegmentId id = SegmentId.newBuilder()
                 .setStreamInfo(StreamInfo.newBuilder().setScope(segment.scope()).setStream(segment.stream()))
@@ -145,7 +154,10 @@ public final class StreamMetadataCalls {
                 .map(node -> HostAndPort.create(node.getEndpoint(), node.getPort()));
     }
 
-    /** A token with which stores let this client use a segment, as far as it may. Empty if they ask for none. */
+    /**
+     * Fetches a delegation token that grants access to a segment within this client's permissions. The token is empty
+     * if segment stores do not require one.
+     */
     public Future<String> token(SegmentName segment) {
         StreamInfo stream = StreamInfo.newBuilder()
                 .setScope(segment.scope())
@@ -158,7 +170,8 @@ public final class StreamMetadataCalls {
     }
 
     /**
-     * Reports that a writer has written everything up to a time; {@code position} is where its segments ended by then.
+     * Reports that a writer has written all events up to {@code millis}. {@code position} holds the end offsets of its
+     * segments at that time.
      */
     public Future<Void> noteTime(StreamName stream, String writer, long millis, Map<Long, Long> position) {
         TimestampFromWriter request = TimestampFromWriter.newBuilder()
@@ -172,11 +185,12 @@ public final class StreamMetadataCalls {
                 .compose(reply -> switch (reply.getResult()) {
                     case SUCCESS -> Future.succeededFuture();
                     case INVALID_TIME ->
-                        Future.failedFuture(
-                                new ConflictException(writer + " has noted a later time than " + millis + " before"));
+                        Future.failedFuture(new ConflictException(
+                                "writer " + writer + " has already reported a timestamp later than " + millis));
                     case INVALID_POSITION ->
-                        Future.failedFuture(new ConflictException(writer + " has noted a later position before"));
-                    default -> Future.failedFuture(ScopeCalls.failed("noting time of " + writer));
+                        Future.failedFuture(
+                                new ConflictException("writer " + writer + " has already reported a later position"));
+                    default -> Future.failedFuture(ScopeCalls.failed("record the timestamp of writer " + writer));
                 });
     }
 
@@ -184,7 +198,10 @@ public final class StreamMetadataCalls {
         return controller;
     }
 
-    /** Answers need no token for stores, which would take more than a permission to read: {@link #token} asks for those. */
+    /**
+     * Builds a stream reference that requests no delegation token, since that would require more than read permission.
+     * Tokens are fetched separately by {@link #token}.
+     */
     static StreamInfo toProto(StreamName stream) {
         return StreamInfo.newBuilder()
                 .setScope(stream.scope())
@@ -218,7 +235,7 @@ public final class StreamMetadataCalls {
     static <T> Future<T> missing(Throwable cause, StreamName stream) {
         return Future.failedFuture(
                 cause instanceof NotFoundException
-                        ? new NotFoundException("there is no stream " + stream, cause)
+                        ? new NotFoundException("stream " + stream + " does not exist", cause)
                         : cause);
     }
 }

@@ -20,7 +20,7 @@ import io.headrace.codecs.control.SegmentRanges;
 import io.vertx.core.Future;
 import java.util.List;
 
-/** Key-value tables, as the controller knows them. On the controller's loop. */
+/** Controller calls for key-value tables. Confined to the event loop. */
 public final class TableCalls {
     private final Controller controller;
 
@@ -43,10 +43,10 @@ public final class TableCalls {
                     case SUCCESS -> Future.succeededFuture(true);
                     case TABLE_EXISTS -> Future.succeededFuture(false);
                     case SCOPE_NOT_FOUND ->
-                        Future.failedFuture(new NotFoundException("there is no scope " + table.scope()));
+                        Future.failedFuture(new NotFoundException("scope " + table.scope() + " does not exist"));
                     case INVALID_TABLE_NAME ->
-                        Future.failedFuture(new RejectedException("no table can be called " + table.name()));
-                    default -> Future.failedFuture(ScopeCalls.failed("creating the table " + table));
+                        Future.failedFuture(new RejectedException("invalid table name \"" + table.name() + "\""));
+                    default -> Future.failedFuture(ScopeCalls.failed("create table " + table));
                 });
     }
 
@@ -56,7 +56,7 @@ public final class TableCalls {
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture(true);
                     case TABLE_NOT_FOUND -> Future.succeededFuture(false);
-                    default -> Future.failedFuture(ScopeCalls.failed("deleting the table " + table));
+                    default -> Future.failedFuture(ScopeCalls.failed("delete table " + table));
                 });
     }
 
@@ -66,7 +66,7 @@ public final class TableCalls {
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture(configuration(reply.getConfig()));
                     case TABLE_NOT_FOUND -> Future.failedFuture(missing(table));
-                    default -> Future.failedFuture(ScopeCalls.failed("describing the table " + table));
+                    default -> Future.failedFuture(ScopeCalls.failed("describe table " + table));
                 });
     }
 
@@ -92,12 +92,13 @@ public final class TableCalls {
                                         .map(info -> new TableName(info.getScope(), info.getKvtName()))
                                         .toList(),
                                 reply.getContinuationToken().getToken()));
-                    case SCOPE_NOT_FOUND -> Future.failedFuture(new NotFoundException("there is no scope " + scope));
-                    default -> Future.failedFuture(ScopeCalls.failed("listing the tables of " + scope));
+                    case SCOPE_NOT_FOUND ->
+                        Future.failedFuture(new NotFoundException("scope " + scope + " does not exist"));
+                    default -> Future.failedFuture(ScopeCalls.failed("list tables in scope " + scope));
                 });
     }
 
-    /** The segments of a table, which stay the same. */
+    /** Fetches a table's segments, which never change. */
     public Future<List<StreamSegment>> segments(TableName table) {
         return controller
                 .call("getCurrentSegmentsKeyValueTable", info(table), SegmentRanges.getDefaultInstance())
@@ -106,7 +107,7 @@ public final class TableCalls {
     }
 
     private static NotFoundException missing(TableName table) {
-        return new NotFoundException("there is no table " + table);
+        return new NotFoundException("table " + table + " does not exist");
     }
 
     private static KeyValueTableInfo info(TableName table) {

@@ -38,14 +38,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** Transactions, as the controller knows them. On the controller's loop. */
+/** Controller calls for transactions. Confined to the event loop. */
 public final class TransactionCalls {
 
     /**
-     * A transaction that was begun.
+     * A started transaction.
      *
-     * @param segments the stream's segments that the transaction writes beside; its own segments are named after their
-     *     ids
+     * @param segments the parent segments, whose IDs determine the names of the transaction's segments
      */
     public record Begun(UUID id, List<StreamSegment> segments) {
         public Begun {
@@ -73,14 +72,14 @@ public final class TransactionCalls {
                 .recover(cause -> StreamMetadataCalls.missing(cause, stream));
     }
 
-    /** Commits a transaction. Succeeds also if it was committed before. */
+    /** Commits a transaction. Idempotent. */
     public Future<Void> commit(StreamName stream, UUID id, String writer, long timeMillis) {
         TxnRequest request =
                 request(stream, id).setWriterId(writer).setTimestamp(timeMillis).build();
         return decide("commitTransaction", request, stream, id);
     }
 
-    /** Aborts a transaction. Succeeds also if it was aborted before. */
+    /** Aborts a transaction. Idempotent. */
     public Future<Void> abort(StreamName stream, UUID id) {
         return decide("abortTransaction", request(stream, id).build(), stream, id);
     }
@@ -90,17 +89,18 @@ public final class TransactionCalls {
                 .call(method, request, TxnStatus.getDefaultInstance())
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture();
-                    case STREAM_NOT_FOUND -> Future.failedFuture(new NotFoundException("there is no stream " + stream));
+                    case STREAM_NOT_FOUND ->
+                        Future.failedFuture(new NotFoundException("stream " + stream + " does not exist"));
                     default ->
                         Future.failedFuture(new ConflictException(
-                                method + ": the transaction " + id + " of " + stream + " has already ended"));
+                                method + ": transaction " + id + " on stream " + stream + " is no longer open"));
                 });
     }
 
     /**
-     * Lets a transaction stay open until somebody commits or aborts it.
+     * Prepares a transaction, so that it remains open until explicitly committed or aborted.
      *
-     * @param writer for whom the commit notes the time; empty for none
+     * @param writer the writer whose timestamp is recorded on commit, or an empty string for none
      */
     public Future<Void> prepare(StreamName stream, UUID id, String owner, long number, String writer, long timeMillis) {
         PrepareTxnRequest request = PrepareTxnRequest.newBuilder()
@@ -116,7 +116,10 @@ public final class TransactionCalls {
                 .mapEmpty();
     }
 
-    /** Commits prepared transactions together; false if the owner has used the number for others. */
+    /**
+     * Commits prepared transactions together. Completes with false if the owner has already used {@code number} for
+     * different transactions.
+     */
     public Future<Boolean> commitAll(StreamName stream, List<UUID> ids, String owner, long number) {
         CommitTxnsRequest.Builder request = CommitTxnsRequest.newBuilder()
                 .setStreamInfo(toProto(stream))
@@ -128,7 +131,7 @@ public final class TransactionCalls {
                 .map(CommitTxnsResponse::getCommitted);
     }
 
-    /** Aborts some of the transactions that an owner has prepared. The result is how many are left. */
+    /** Aborts a batch of an owner's prepared transactions. Completes with the number remaining. */
     public Future<Integer> abortSome(StreamName stream, String owner) {
         AbortTxnsRequest request = AbortTxnsRequest.newBuilder()
                 .setStreamInfo(toProto(stream))
@@ -139,7 +142,7 @@ public final class TransactionCalls {
                 .map(AbortTxnsResponse::getLeft);
     }
 
-    /** Transactions that have not ended; see {@link ListOpenTxnRequest}. */
+    /** Lists transactions that have not completed; see {@link ListOpenTxnRequest}. */
     public Future<Page<Long, OpenTransaction>> open(StreamName stream, long after) {
         ListOpenTxnRequest request = ListOpenTxnRequest.newBuilder()
                 .setStreamInfo(toProto(stream))
@@ -169,7 +172,7 @@ public final class TransactionCalls {
                 open.getNumber());
     }
 
-    /** Renews the lease of a transaction; false if it is not open any more. */
+    /** Renews a transaction's lease. Completes with false if the transaction is no longer open. */
     public Future<Boolean> ping(StreamName stream, UUID id, Duration lease) {
         PingTxnRequest request = PingTxnRequest.newBuilder()
                 .setStreamInfo(toProto(stream))
@@ -193,11 +196,11 @@ public final class TransactionCalls {
                     case ABORTED -> Future.succeededFuture(Transaction.Status.ABORTED);
                     default ->
                         Future.failedFuture(
-                                new NotFoundException("nothing is known of a transaction " + id + " of " + stream));
+                                new NotFoundException("transaction " + id + " not found in stream " + stream));
                 });
     }
 
-    /** The outcomes of transactions that have ended, as far back as the controller remembers. */
+    /** Lists the outcomes of completed transactions that the controller still retains. */
     public Future<SortedMap<UUID, Transaction.Status>> completed(StreamName stream) {
         ListCompletedTxnRequest request = ListCompletedTxnRequest.newBuilder()
                 .setStreamInfo(toProto(stream))

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The calls of the controller service. Each controller object is used only on the loop that it was made for. Messages
- * of the protocol do not leave this package, and error statuses become errors of the client's own.
+ * Clients for the controller service. Each instance is confined to the event loop it was created for. Protocol messages
+ * stay within this package, and error statuses are mapped to client exceptions.
  */
 @NullMarked
 package io.headrace.client.internal.control;

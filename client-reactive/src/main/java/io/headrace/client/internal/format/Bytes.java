@@ -8,7 +8,7 @@ import io.netty.buffer.Unpooled;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Lets formats that are written for buffers work on byte arrays. */
+/** Adapts {@link ByteBuf}-based serializers to byte arrays. */
 final class Bytes {
     private Bytes() {}
 
@@ -18,12 +18,17 @@ final class Bytes {
         return ByteBufUtil.getBytes(out);
     }
 
-    /** @throws IllegalArgumentException if the bytes do not have the format that {@code what} names */
+    /**
+     * Deserializes a byte array.
+     *
+     * @param what the type name to use in error messages
+     * @throws IllegalArgumentException if the bytes are malformed
+     */
     static <T> T read(String what, byte[] bytes, Function<ByteBuf, T> reader) {
         try {
             return reader.apply(Unpooled.wrappedBuffer(bytes));
         } catch (WireFormatException e) {
-            throw new IllegalArgumentException("these bytes are no " + what + ": " + e.getMessage(), e);
+            throw new IllegalArgumentException("invalid serialized " + what + ": " + e.getMessage(), e);
         }
     }
 }

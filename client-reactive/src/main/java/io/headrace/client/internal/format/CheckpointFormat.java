@@ -8,7 +8,7 @@ import io.headrace.codecs.versioned.VersionedWriter;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Checkpoints: utf name, map of utf {@code scope/stream} to the cut as an object of its own. */
+/** Serializes checkpoints. Layout: utf name, then a map from utf {@code scope/stream} to a nested stream cut object. */
 public final class CheckpointFormat {
     private static final int VERSION = 0;
 

@@ -13,8 +13,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The checkpoints of a reader group. Revision 0: collection of names; map of name to collection of readers; map of name to
- * map of segment to offset; the offsets of the last. Revision 1: whether the last was published; true if left out.
+ * Serializes a reader group's checkpoint state.
+ *
+ * <p>Revision 0: checkpoint names; pending readers by name; segment offsets by name; the last checkpoint's offsets.
+ * Revision 1: whether the last checkpoint was published (true if absent).
  */
 final class CheckpointsFormat {
     private static final int VERSION = 0;

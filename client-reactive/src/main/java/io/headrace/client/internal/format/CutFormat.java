@@ -21,17 +21,17 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * Stream cuts. Version 1: utf {@code scope/stream}, map of compact i64 segment id to compact signed i64 offset; version 0
- * had unsigned offsets. As text: Base64 of the gzip of {@code 0:scope/stream:numbers:epochs:offsets}, three lists with
- * commas.
+ * Serializes stream cuts. Version 1: utf {@code scope/stream}, then a map from compact i64 segment ID to compact signed
+ * i64 offset. Version 0 used unsigned offsets.
+ *
+ * <p>The text form is {@code 0:scope/stream:numbers:epochs:offsets}, gzipped and Base64-encoded. The last three fields
+ * are comma-separated lists.
  */
 public final class CutFormat {
     private static final int VERSION = 1;
     private static final int PARTS = 5;
 
-    /**
-     * Maximum size after unpacking. The server accepts cuts of up to 20,000 segments, and each takes at most 42 bytes.
-     */
+    /** The maximum decompressed size. The server accepts cuts with up to 20,000 segments, at up to 42 bytes each. */
     private static final int MAX_TEXT_BYTES = 1 << 20;
 
     private CutFormat() {}
@@ -84,13 +84,13 @@ public final class CutFormat {
     public static StreamCut parse(String text) {
         String[] parts = unpack(text).split(":", -1);
         if (parts.length != PARTS || !parts[0].equals("0")) {
-            throw new IllegalArgumentException("not a stream cut");
+            throw new IllegalArgumentException("invalid stream cut: unrecognized format");
         }
         String[] numbers = parts[2].split(",", -1);
         String[] epochs = parts[3].split(",", -1);
         String[] offsets = parts[4].split(",", -1);
         if (epochs.length != numbers.length || offsets.length != numbers.length) {
-            throw new IllegalArgumentException("not a stream cut: its lists differ in length");
+            throw new IllegalArgumentException("invalid stream cut: segment, epoch and offset lists differ in length");
         }
         SortedMap<Long, Long> all = new TreeMap<>();
         for (int i = 0; i < numbers.length; i++) {
@@ -106,10 +106,11 @@ public final class CutFormat {
                 new GZIPInputStream(new ByteArrayInputStream(Base64.getDecoder().decode(text)))) {
             bytes = in.readNBytes(MAX_TEXT_BYTES);
         } catch (IOException | IllegalArgumentException e) {
-            throw new IllegalArgumentException("not a stream cut: give all of it, as it was printed", e);
+            throw new IllegalArgumentException(
+                    "invalid stream cut: cannot be decoded; pass the complete, unmodified value", e);
         }
         if (bytes.length == MAX_TEXT_BYTES) {
-            throw new IllegalArgumentException("not a stream cut: it is too long");
+            throw new IllegalArgumentException("invalid stream cut: value is too long");
         }
         return new String(bytes, StandardCharsets.UTF_8);
     }

@@ -18,9 +18,11 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * Settings of a reader group. Revision 0: i64 interval of checkpoints in ms, -1 for none; i64 interval of refreshing in ms;
- * map of stream to its start as bytes, none for no bound; the same for its end. Revision 1: all of revision 0 again; i32
- * number of checkpoints. Revision 2: compact i32 retention; i64 generation; uuid.
+ * Serializes a reader group configuration.
+ *
+ * <p>Revision 0: i64 checkpoint interval in ms (-1 if disabled); i64 refresh interval in ms; a map from stream to
+ * serialized start cut (empty if unbounded); an equivalent map of end cuts. Revision 1: all fields of revision 0; i32
+ * maximum outstanding checkpoints. Revision 2: compact i32 retention type; i64 generation; uuid.
  */
 final class GroupConfigFormat {
     private static final int VERSION = 0;

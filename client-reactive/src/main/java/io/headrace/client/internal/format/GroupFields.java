@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Fields that many records of a reader group share: segments by their names, offsets as i64, ranges as two f64, which
- * are -1 where the range is not known.
+ * Serializes fields common to reader group records. Segments are encoded by name, offsets as i64, and key ranges as two
+ * f64 values, both -1 if the range is unknown.
  */
 final class GroupFields {
     private static final double UNKNOWN = -1;
@@ -46,7 +46,7 @@ final class GroupFields {
         return low >= 0 && low < high && high <= 1 ? Optional.of(new KeyRange(low, high)) : Optional.empty();
     }
 
-    /** Segments with their ranges, and offsets. */
+    /** Writes each segment's name, key range and offset. */
     static void writePlaces(VersionedWriter fields, Map<String, Place> places) {
         fields.map(new TreeMap<>(places), (segment, place) -> {
             fields.utf(segment);

@@ -37,18 +37,18 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Changes to the state of a reader group: versioned objects with an additional byte after the format byte, which tells
- * the kind of change. The fields are listed where they are written.
+ * Serializes reader group state changes. Each record is a versioned object with an extra type byte after the format
+ * byte. See the write methods for the field layouts.
  */
 public final class GroupRecordFormat {
     private static final int VERSION = 0;
     private static final int FORMAT_BYTES = 1;
 
-    /** One kind of change: the byte that tells it, and how its object is read and written. */
+    /** A record type with its type byte, reader and writer. */
     private record Kind<R extends GroupRecord>(
             int code, Class<R> type, Function<Found, R> reader, BiConsumer<ByteBuf, R> writer) {
 
-        /** A kind whose object has one revision. */
+        /** Creates a record type with a single revision. */
         static <T extends GroupRecord> Kind<T> plain(
                 int code, Class<T> type, Function<VersionedReader, T> reader, BiConsumer<VersionedWriter, T> writer) {
             return new Kind<>(
@@ -122,7 +122,7 @@ public final class GroupRecordFormat {
     public static byte[] toBytes(GroupRecord change) {
         Kind<?> kind = BY_CLASS.get(change.getClass());
         if (kind == null) {
-            throw new IllegalStateException("there is no format for " + change.getClass());
+            throw new IllegalStateException("no serializer registered for " + change.getClass());
         }
         return Bytes.written(out -> {
             ByteBuf object = Unpooled.buffer();
@@ -131,7 +131,10 @@ public final class GroupRecordFormat {
         });
     }
 
-    /** Settings as bytes, offsets of starts and ends; starts with ranges; whether it is being updated, which it is not. */
+    /**
+     * Writes a start record. Revision 0: serialized configuration, start offsets and end offsets. Revision 1: start
+     * offsets with key ranges. Revision 2: the updating flag, always false.
+     */
     private static void writeStart(ByteBuf out, Start start) {
         SortedMap<String, Long> offsets = new TreeMap<>();
         start.starts().forEach((segment, place) -> offsets.put(segment, place.offset()));
@@ -155,7 +158,10 @@ public final class GroupRecordFormat {
                 fields -> GroupFields.writePlaces(fields, update.places()));
     }
 
-    /** Reader, segment, map of successor to ids of its predecessors; ranges of the segment and its successors. */
+    /**
+     * Writes a segment completion. Revision 0: reader, segment and a map from successor to predecessor IDs. Revision 1:
+     * the key ranges of the segment and its successors.
+     */
     private static void writeComplete(ByteBuf out, CompleteSegment complete) {
         SortedMap<String, Optional<KeyRange>> ranges = new TreeMap<>();
         ranges.put(complete.segment(), complete.range());
@@ -175,17 +181,17 @@ public final class GroupRecordFormat {
 
     public static GroupRecord fromBytes(ByteBuf in) {
         if (in.readableBytes() <= FORMAT_BYTES) {
-            throw new WireFormatException("no change to a reader group in " + in.readableBytes() + " bytes");
+            throw new WireFormatException("reader group record is too short: " + in.readableBytes() + " bytes");
         }
         int code = in.getUnsignedByte(in.readerIndex() + FORMAT_BYTES);
-        // Without the byte in between it is an object as any other.
+        // Strip the type byte to obtain a regular versioned object.
         ByteBuf object = Unpooled.buffer(in.readableBytes());
         object.writeBytes(in, FORMAT_BYTES);
         object.writeBytes(in.skipBytes(1));
         Found found = VersionedReader.read(object, VERSION);
         Kind<?> kind = BY_CODE.get(code);
         if (kind == null) {
-            throw new WireFormatException("a change to a reader group of the unknown kind " + code);
+            throw new WireFormatException("unknown reader group record type " + code);
         }
         return kind.reader().apply(found);
     }

@@ -18,9 +18,11 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * The whole state of a reader group. Revision 0: settings and checkpoints, as bytes; map of reader to i64 distance; map of
- * segment to ids that it waits for; map of reader to offsets; offsets of what nobody has; offsets of the ends. Revision 1:
- * offsets of what was read last; map of segment to range, for every segment above. Revision 2: whether it is being updated.
+ * Serializes a full reader group state.
+ *
+ * <p>Revision 0: serialized configuration and checkpoints; i64 distance by reader; pending predecessor IDs by segment;
+ * assigned offsets by reader; unassigned offsets; end offsets. Revision 1: last read offsets; the key range of every
+ * segment above. Revision 2: the updating flag.
  */
 final class GroupStateFormat {
     static final int VERSION = 0;

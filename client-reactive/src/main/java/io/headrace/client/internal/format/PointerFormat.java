@@ -7,7 +7,7 @@ import io.headrace.codecs.versioned.VersionedWriter;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Pointers to events: utf segment, compact i64 offset, compact i32 length. */
+/** Serializes event pointers. Layout: utf segment name, compact i64 offset, compact i32 length. */
 public final class PointerFormat {
     private static final int VERSION = 0;
     private static final Pattern TEXT = Pattern.compile("(.+):(\\d{1,19})-(\\d{1,10})");
@@ -21,7 +21,7 @@ public final class PointerFormat {
     }
 
     public static EventPointer fromBytes(byte[] bytes) {
-        return Bytes.read("pointer to an event", bytes, in -> {
+        return Bytes.read("event pointer", bytes, in -> {
             VersionedReader fields = VersionedReader.read(in, VERSION).required(0);
             return new EventPointer(fields.utf(), fields.compactLong(), fields.compactInt());
         });
@@ -30,7 +30,8 @@ public final class PointerFormat {
     public static EventPointer parse(String text) {
         Matcher matcher = TEXT.matcher(text);
         if (!matcher.matches()) {
-            throw new IllegalArgumentException("\"" + text + "\" is not a pointer to an event");
+            throw new IllegalArgumentException(
+                    "invalid event pointer \"" + text + "\": expected segment:offset-length");
         }
         return new EventPointer(matcher.group(1), Long.parseLong(matcher.group(2)), Integer.parseInt(matcher.group(3)));
     }

@@ -12,8 +12,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Positions. Revision 0: map of utf segment to compact i64 offset, the largest one for a finished segment. Revision 1: map
- * of utf segment to the two ends of its range, -1 each if it is not known; older clients left it out.
+ * Serializes reader positions.
+ *
+ * <p>Revision 0: a map from utf segment name to compact i64 offset, where the maximum value denotes a finished segment.
+ * Revision 1, omitted by older clients: a map from utf segment name to key range bounds, both -1 if unknown.
  */
 public final class PositionFormat {
     private static final int VERSION = 0;

@@ -8,20 +8,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The entries of a shared state. An entry is i32 1 and a whole state, up to the end of the entry; or i32 2 and changes,
- * each an i32 length and that many bytes. The published client leaves meaningless bytes after a whole state.
+ * Serializes shared state entries. An entry is either i32 1 followed by a snapshot that fills the rest of the entry, or
+ * i32 2 followed by changes, each prefixed with an i32 length. The Pravega client leaves trailing garbage after a
+ * snapshot.
  */
 public final class StateFrames {
     private static final int STATE = 1;
     private static final int CHANGES = 2;
 
-    /** What an entry holds. */
+    /** The contents of an entry. */
     public sealed interface Frame {}
 
-    /** A whole state. */
+    /** A state snapshot. */
     public record State(ByteBuf bytes) implements Frame {}
 
-    /** Changes, in their order. */
+    /** An ordered list of changes. */
     public record Changes(List<ByteBuf> all) implements Frame {
         public Changes {
             all = List.copyOf(all);
@@ -44,21 +45,25 @@ public final class StateFrames {
         });
     }
 
-    /** Reads an entry; {@link WireFormatException} if the bytes are not one. */
+    /**
+     * Parses an entry.
+     *
+     * @throws WireFormatException if the entry is malformed
+     */
     public static Frame read(ByteBuf in) {
         int kind = in.readableBytes() < Integer.BYTES ? 0 : in.readInt();
         if (kind == STATE) {
             return new State(in.readSlice(in.readableBytes()));
         }
         if (kind != CHANGES) {
-            throw new WireFormatException("an entry of kind " + kind + " has no part in a shared state");
+            throw new WireFormatException("unknown shared state entry type " + kind);
         }
         List<ByteBuf> all = new ArrayList<>();
         while (in.isReadable()) {
             int length = in.readableBytes() < Integer.BYTES ? -1 : in.readInt();
             if (length < 0 || length > in.readableBytes()) {
-                throw new WireFormatException(
-                        "a change of " + length + " bytes in an entry that has " + in.readableBytes());
+                throw new WireFormatException("invalid change length " + length + " in an entry with "
+                        + in.readableBytes() + " bytes remaining");
             }
             all.add(in.readSlice(length));
         }

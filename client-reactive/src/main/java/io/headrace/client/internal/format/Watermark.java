@@ -8,16 +8,20 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * An event of a stream of watermarks: i64 lower bound, i64 upper bound, map of segment to i64 offset. A segment is an object
- * of its own: i64 id, f64 low, f64 high.
+ * An event in a mark stream. Layout: i64 lower bound, i64 upper bound, then a map from segment to i64 offset. Each
+ * segment is a nested object: i64 ID, f64 low, f64 high.
  *
- * @param lowerMillis no event after the offsets is older
- * @param upperMillis no event before the offsets is newer, as far as writers have told
+ * @param lowerMillis a lower bound on the timestamps of events after the offsets
+ * @param upperMillis an upper bound on the timestamps of events before the offsets, as reported by writers
  */
 public record Watermark(long lowerMillis, long upperMillis, Map<StreamSegment, Long> offsets) {
     private static final int VERSION = 0;
 
-    /** Reads a watermark; {@link io.headrace.codecs.wire.WireFormatException} if the bytes are not one. */
+    /**
+     * Parses a watermark.
+     *
+     * @throws io.headrace.codecs.wire.WireFormatException if the bytes are malformed
+     */
     public static Watermark read(ByteBuf in) {
         VersionedReader fields = VersionedReader.read(in, VERSION).required(0);
         long lower = fields.i64();

@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Text and binary formats that all clients share: pointers, positions, cuts, watermarks, and the state of reader
- * groups. Pure functions, on any thread. They write what the published client writes, and read what any of its versions
- * wrote.
+ * Text and binary formats shared by all clients: event pointers, positions, stream cuts, watermarks and reader group
+ * state. All functions are pure and thread-safe. They write the Pravega client's format and read data written by any
+ * version of that client.
  */
 @NullMarked
 package io.headrace.client.internal.format;

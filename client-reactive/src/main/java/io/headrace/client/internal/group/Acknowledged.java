@@ -6,7 +6,7 @@ import io.headrace.client.Position.Place;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Tracks how far the events of each segment were emitted, and how far the subscriber has acknowledged them. */
+/** Tracks the emitted and acknowledged offsets of each segment. */
 final class Acknowledged {
     private final Map<String, Long> emitted = new TreeMap<>();
     private final Map<String, Long> done = new TreeMap<>();
@@ -25,7 +25,7 @@ final class Acknowledged {
         emitted.put(segment, offset);
     }
 
-    /** Acknowledges everything up to a position, except in segments that were handed over meanwhile. */
+    /** Acknowledges all events up to {@code position}, ignoring segments that have since been released. */
     void upTo(Position position) {
         done.replaceAll((segment, offset) -> {
             Place place = position.places().get(segment);
@@ -41,7 +41,10 @@ final class Acknowledged {
         return emitted.equals(done);
     }
 
-    /** Where others continue in a segment when this reader leaves it at {@code offset}, which may be its end. */
+    /**
+     * Returns the offset at which the next reader resumes if this reader leaves the segment at {@code offset}, which
+     * may denote the end of the segment.
+     */
     long leaveAt(String segment, long offset) {
         Long known = done.get(segment);
         return known == null || known.equals(emitted.get(segment)) ? offset : known;

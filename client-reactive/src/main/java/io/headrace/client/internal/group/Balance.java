@@ -9,33 +9,36 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * Decides how many segments each reader should have. All members of a group, whatever their client, apply the same
- * rules independently: readers with few segments take early, readers with many give early. Pure functions.
+ * Balances segments across readers. All group members, regardless of client implementation, apply the same rules
+ * independently: lightly loaded readers acquire segments sooner, and heavily loaded readers release them sooner. All
+ * functions are pure.
  */
 final class Balance {
     private static final Duration UNIT = Duration.ofSeconds(1);
 
-    /** Loads are never quite equal: without this, one surplus segment would be handed around for ever. */
+    /**
+     * Loads are never exactly equal. Without a tolerance, one surplus segment would move between readers indefinitely.
+     */
     private static final double TOLERANCE = 0.05;
 
     private Balance() {}
 
-    /** How long a reader waits after it has taken segments before it takes more: the less it has, the shorter. */
+    /** Returns the delay between a reader's segment acquisitions. A lower load results in a shorter delay. */
     static Duration acquireAfter(GroupState state, String reader) {
         return UNIT.multipliedBy(Math.max(1, state.assigned().size() - ranking(state, reader)));
     }
 
-    /** How long a reader waits after it has given a segment before it gives another: the more it has, the shorter. */
+    /** Returns the delay between a reader's segment releases. A higher load results in a shorter delay. */
     static Duration releaseAfter(GroupState state, String reader) {
         return UNIT.multipliedBy(1L + ranking(state, reader));
     }
 
-    /** How often a reader reports its progress. */
+    /** Returns the interval between progress reports. */
     static Duration reportAfter(GroupState state) {
         return UNIT.multipliedBy(1L + state.assigned().size());
     }
 
-    /** How many segments a reader should take. */
+    /** Returns the number of segments the reader should acquire. */
     static int toAcquire(GroupState state, String reader) {
         int free = state.unassigned().size();
         if (free == 0) {
@@ -47,7 +50,10 @@ final class Balance {
         return Math.max(1, Math.max(free / readers, missing));
     }
 
-    /** The segment that a reader should give away; none if it has not much more than others. */
+    /**
+     * Returns the segment to release, or empty if the reader's load is not significantly higher than that of other
+     * readers.
+     */
     static Optional<String> toRelease(GroupState state, String reader) {
         SortedMap<String, Long> segments = state.segmentsOf(reader);
         double least = state.assigned().keySet().stream()
@@ -58,12 +64,12 @@ final class Balance {
         if (segments.size() <= 1 || relativeSize(state, reader) <= enough) {
             return Optional.empty();
         }
-        // Each reader has an order of its own, so that not all give the same kind of segment.
+        // Include the reader name in the hash, so that readers do not all prefer the same segments.
         return segments.keySet().stream()
                 .max(Comparator.comparingDouble(segment -> RoutingKeyHash.position(reader + '/' + segment)));
     }
 
-    /** The number of a reader's segments, weighted by its load relative to the highest one. */
+    /** Returns the reader's segment count, weighted by its load relative to the highest load. */
     static double relativeSize(GroupState state, String reader) {
         int segments = state.segmentsOf(reader).size();
         if (segments == 0) {
@@ -81,7 +87,7 @@ final class Balance {
         return Math.max(GroupState.MIN_DISTANCE, state.distances().getOrDefault(reader, GroupState.MIN_DISTANCE));
     }
 
-    /** The place of a reader among all, 0 for the one that has most. */
+    /** Returns the reader's rank by load, where 0 is the most heavily loaded. */
     private static int ranking(GroupState state, String reader) {
         List<String> bySize = state.assigned().keySet().stream()
                 .sorted(Comparator.comparingDouble((String other) -> relativeSize(state, other))

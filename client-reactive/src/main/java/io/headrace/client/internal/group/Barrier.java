@@ -4,19 +4,19 @@ package io.headrace.client.internal.group;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds back events while a reader is at a checkpoint, until that is passed and written. With acknowledgements, events
- * must wait even after it is passed: one that is emitted before the checkpoint is written would lie before it, and
- * count as read though nobody has acknowledged it. The same holds for a segment that is handed over then. On the loop.
+ * Blocks events at a checkpoint until the checkpoint has been passed and written. With acknowledgements, passing alone
+ * is not sufficient: an event emitted before the write would be included in the checkpoint and treated as consumed
+ * without being acknowledged. The same applies to a segment released at that point. Confined to the event loop.
  */
 final class Barrier {
     private enum State {
         /** The reader is not at a checkpoint. */
         LIFTED,
-        /** The checkpoint is to be emitted. */
+        /** The checkpoint has not been emitted yet. */
         REACHED,
-        /** The subscriber is to pass it, or to acknowledge everything before it. */
+        /** Waiting for the subscriber to pass the checkpoint or acknowledge all preceding events. */
         WAITING,
-        /** The subscriber has passed it, and that is to be written. */
+        /** The subscriber has passed the checkpoint, and the write is pending. */
         PASSED
     }
 
@@ -25,12 +25,14 @@ final class Barrier {
     private final Acknowledged acknowledged;
     private State state = State.LIFTED;
 
-    /** The checkpoint that the reader is at; null while lifted. */
+    /** The current checkpoint, or null if the barrier is lifted. */
     private @Nullable String checkpoint;
 
     /**
-     * @param isShown whether checkpoints are emitted, for the subscriber to pass
-     * @param isAcknowledged whether they wait until all that was emitted is acknowledged, if they are not shown
+     * Creates a lifted barrier.
+     *
+     * @param isShown whether checkpoints are emitted for the subscriber to pass
+     * @param isAcknowledged whether checkpoints that are not emitted wait for all emitted events to be acknowledged
      */
     Barrier(boolean isShown, boolean isAcknowledged, Acknowledged acknowledged) {
         this.isShown = isShown;
@@ -39,8 +41,8 @@ final class Barrier {
     }
 
     /**
-     * The reader has come to a checkpoint; true if it is passed at once. Events are held back until {@link #lift},
-     * unless checkpoints are neither shown nor wait for acknowledgements.
+     * Enters a checkpoint and returns true if it is passed immediately. Events are blocked until {@link #lift}, unless
+     * both checkpoint emission and acknowledgements are disabled.
      */
     boolean reach(String name) {
         if (!isShown && !isAcknowledged) {
@@ -51,18 +53,18 @@ final class Barrier {
         return !isShown && acknowledged.isAll();
     }
 
-    /** The checkpoint is over: passed and written, or not waited for any more. */
+    /** Unblocks events after the checkpoint has been written or abandoned. */
     void lift() {
         checkpoint = null;
         state = State.LIFTED;
     }
 
-    /** Whether events have to wait. */
+    /** Returns whether events are blocked. */
     boolean isDown() {
         return state != State.LIFTED;
     }
 
-    /** The checkpoint that is to be emitted next, if one is. */
+    /** Returns the checkpoint to emit next, or null if none is pending. */
     @Nullable
     String next() {
         return state == State.REACHED ? checkpoint : null;
@@ -72,19 +74,21 @@ final class Barrier {
         state = State.WAITING;
     }
 
-    /** The subscriber passes a checkpoint that it was shown; no effect if that is over. */
+    /** Records that the subscriber passed an emitted checkpoint. Stale checkpoints are ignored. */
     void pass(String name) {
         if (name.equals(checkpoint)) {
             state = State.PASSED;
         }
     }
 
-    /** Whether the subscriber has passed the current checkpoint. Then everything that was emitted came before it. */
+    /**
+     * Returns whether the subscriber has passed the current checkpoint, in which case all emitted events precede it.
+     */
     boolean isPassed() {
         return state == State.PASSED;
     }
 
-    /** The current checkpoint, if it is passed because everything has been acknowledged. */
+    /** Returns the current checkpoint if all emitted events are acknowledged, otherwise null. */
     @Nullable
     String passed() {
         return acknowledged.isAll() ? checkpoint : null;

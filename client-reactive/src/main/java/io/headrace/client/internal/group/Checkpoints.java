@@ -14,15 +14,15 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The checkpoints of a group. A checkpoint is complete when no reader has to pass it any more. A forgotten one counts
- * as complete, too, but has no offsets. A silent one only serves to find out where readers are, and is not shown to
- * subscribers. Immutable.
+ * The immutable checkpoint state of a reader group. A checkpoint is complete when no readers are pending. A cleared
+ * checkpoint is also considered complete, but has no offsets. Silent checkpoints only collect reader positions and are
+ * not emitted to subscribers.
  *
- * @param names in the order of creation
- * @param waiting the readers that have not passed yet, by checkpoint; no set is empty
- * @param offsets where readers were, by checkpoint and segment
- * @param last offsets of the last checkpoint that was complete and not silent; empty if there was none
- * @param lastPublished whether the controller was told of {@code last}
+ * @param names the checkpoint names in creation order
+ * @param waiting the pending readers by checkpoint; the sets are never empty
+ * @param offsets the reader offsets by checkpoint and segment
+ * @param last the offsets of the last completed non-silent checkpoint, or an empty map
+ * @param lastPublished whether {@code last} has been published to the controller
  */
 public record Checkpoints(
         List<String> names,
@@ -30,13 +30,16 @@ public record Checkpoints(
         SortedMap<String, SortedMap<String, Long>> offsets,
         SortedMap<String, Long> last,
         boolean lastPublished) {
-    /** With this many checkpoints, older ones are forgotten. Whoever asked for one has had time to see its result. */
+    /**
+     * The checkpoint count at which older checkpoints are cleared. By then, their initiators have had time to read the
+     * results.
+     */
     private static final int MAX_REMEMBERED = 10;
 
     private static final String SILENT = "_SILENT_";
     private static final int BUCKETS = 16;
 
-    /** Before there was any. */
+    /** The initial, empty state. */
     public static final Checkpoints NONE =
             new Checkpoints(List.of(), new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), true);
 
@@ -47,7 +50,7 @@ public record Checkpoints(
         last = Collections.unmodifiableSortedMap(last);
     }
 
-    /** The name of a silent checkpoint. */
+    /** Returns a silent checkpoint name with the given prefix. */
     public static String silent(String prefix) {
         return prefix + SILENT;
     }
@@ -56,7 +59,7 @@ public record Checkpoints(
         return name.contains(SILENT);
     }
 
-    /** The checkpoint that a reader has to pass next. */
+    /** Returns the next checkpoint that the reader must pass. */
     public Optional<String> nextFor(String reader) {
         return names.stream()
                 .filter(name -> {
@@ -70,17 +73,17 @@ public record Checkpoints(
         return !waiting.containsKey(name);
     }
 
-    /** Whether older ones are to be forgotten. */
+    /** Returns whether older checkpoints should be cleared. */
     boolean areMany() {
         return names.size() >= MAX_REMEMBERED;
     }
 
-    /** How many are under way that are not silent. */
+    /** Returns the number of non-silent checkpoints in progress. */
     public long outstanding() {
         return waiting.keySet().stream().filter(name -> !isSilent(name)).count();
     }
 
-    /** Begins one, unless there is one of that name that was not forgotten. */
+    /** Starts a checkpoint, unless one with the same name is still retained. */
     Checkpoints create(String name, SortedSet<String> readers, SortedMap<String, Long> unassigned) {
         if (offsets.containsKey(name)) {
             return this;
@@ -96,7 +99,7 @@ public record Checkpoints(
         return new Checkpoints(allNames, allWaiting, allOffsets, last, lastPublished);
     }
 
-    /** A reader passes; no effect if it was not waited for. */
+    /** Records that a reader passed a checkpoint. Has no effect if the reader is not pending. */
     Checkpoints pass(String name, String reader, Map<String, Long> places) {
         SortedSet<String> before = waiting.get(name);
         if (before == null || !before.contains(reader)) {
@@ -120,9 +123,9 @@ public record Checkpoints(
     }
 
     /**
-     * A reader is gone, and passes all checkpoints that wait for it. The order matters, because the one that is
-     * completed last becomes the last checkpoint. It is the order of a small hash table, in which the published client
-     * keeps them.
+     * Passes all pending checkpoints on behalf of a removed reader. Order matters, because the checkpoint that
+     * completes last becomes the group's last checkpoint. This method therefore reproduces the iteration order of the
+     * small hash table used by the Pravega client.
      */
     Checkpoints removeReader(String reader, Map<String, Long> places) {
         Checkpoints next = this;
@@ -139,7 +142,7 @@ public record Checkpoints(
         return (hash ^ hash >>> 16) & (BUCKETS - 1);
     }
 
-    /** Forgets all checkpoints before the named one; no effect if there is none of that name. */
+    /** Clears all checkpoints older than the named one. Has no effect if the name is unknown. */
     Checkpoints clearBefore(String name) {
         if (!offsets.containsKey(name)) {
             return this;
@@ -161,7 +164,7 @@ public record Checkpoints(
         return new Checkpoints(allNames, allWaiting, allOffsets, last, lastPublished);
     }
 
-    /** The same with another last one, of which the controller was not told. */
+    /** Returns a copy with the given offsets as its last checkpoint, marked as unpublished. */
     Checkpoints at(SortedMap<String, Long> places) {
         return new Checkpoints(names, waiting, offsets, places, false);
     }

@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Converts between offsets of segments and cuts of streams. */
+/** Converts between segment offsets and stream cuts. */
 final class Cuts {
     private Cuts() {}
 
-    /** By {@code scope/stream}. */
+    /** Groups segment offsets into stream cuts, keyed by {@code scope/stream}. */
     static SortedMap<String, StreamCut> byStream(Map<String, Long> offsets) {
         SortedMap<String, SortedMap<Long, Long>> byStream = new TreeMap<>();
         offsets.forEach((segment, offset) -> SegmentName.parse(segment)
@@ -24,7 +24,7 @@ final class Cuts {
         return cuts;
     }
 
-    /** By full name of the segment. */
+    /** Returns the cut's offsets, keyed by qualified segment name. */
     static Map<String, Long> bySegment(StreamCut cut) {
         Map<String, Long> offsets = new TreeMap<>();
         cut.offsets().forEach((id, offset) -> offsets.put(Segments.nameOf(cut.stream(), id), offset));

@@ -18,9 +18,12 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Moves the unassigned segments of a group past damaged ranges that an operator has skipped. On the loop. */
+/**
+ * Advances a group's unassigned segments past damaged ranges that an operator has skipped. Must be called on the event
+ * loop.
+ */
 final class DamageSkipper {
-    /** Exists only within one atomic update of the group's state. */
+    /** A synthetic reader that exists only within one atomic state update. */
     private static final String READER = "skipping-damage";
 
     private DamageSkipper() {}
@@ -44,7 +47,7 @@ final class DamageSkipper {
         });
     }
 
-    /** The offset itself, unless its event overlaps a skipped range. */
+    /** Resolves the offset at which to resume. The offset is unchanged unless its event overlaps a skipped range. */
     private static Future<Long> resumeOffset(Resources resources, String segment, long offset) {
         if (offset < 0) {
             return Future.succeededFuture(offset);
@@ -78,7 +81,8 @@ final class DamageSkipper {
         moves.forEach((segment, offset) -> {
             if (!Objects.equals(
                     before.unassigned().get(segment), now.unassigned().get(segment))) {
-                throw new ConflictException("a reader has acquired " + segment + "; close the readers and try again");
+                throw new ConflictException(
+                        "segment " + segment + " was acquired by a reader; close all readers and retry");
             }
             records.add(new GroupRecord.AcquireSegment(READER, segment));
             records.add(new GroupRecord.ReleaseSegment(READER, segment, offset));

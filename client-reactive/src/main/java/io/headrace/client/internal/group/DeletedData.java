@@ -28,19 +28,19 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Leads a group past data that was deleted before it was read: past all deleted segments at once, to the oldest events
- * that are left, and past deleted streams. A stream that was created again under its name is read from its beginning.
- * Segments that readers have are left to them. On the loop.
+ * Advances a group past data that was deleted before being read. Skips all deleted segments and streams in one step, up
+ * to the oldest retained events. A recreated stream is read from its head. Assigned segments are left to their readers.
+ * Confined to the event loop.
  */
 final class DeletedData {
-    /** A reader that nobody ever sees, in whose name segments are completed. */
+    /** A synthetic reader used to complete segments. Never visible to other members. */
     private static final String SKIPPER = "skipping";
 
     private final Resources resources;
     private final Successors successors;
     private final SortedMap<String, Deleted> found = new TreeMap<>();
 
-    /** What is known of the last checkpoint, without segments that are gone. */
+    /** The known offsets of the last checkpoint, excluding deleted segments. */
     private final SortedMap<String, Long> checkpoint;
 
     private GroupState state;
@@ -53,14 +53,14 @@ final class DeletedData {
     }
 
     /**
-     * Where a group goes on.
+     * The result of skipping deleted data.
      *
-     * @param state the same as before if there is nothing to skip
-     * @param deleted what was deleted, by {@code scope/stream}
+     * @param state the new group state; unchanged if no data was skipped
+     * @param deleted the type of deletion, keyed by {@code scope/stream}
      */
     record Skipped(GroupState state, SortedMap<String, Deleted> deleted) {
 
-        /** Whether all streams of the group were deleted. */
+        /** Returns whether all of the group's streams were deleted. */
         boolean isAllGone() {
             return deleted.values().stream()
                             .filter(what -> what == Deleted.STREAM)
@@ -69,15 +69,15 @@ final class DeletedData {
         }
 
         /**
-         * Tells a reader of the group what is missing.
+         * Creates the exception that reports the missing data to a reader.
          *
-         * @param segment where the reader has found that
+         * @param segment the segment in which the reader detected the deletion
          */
         HeadraceException explain(String group, String segment) {
             if (isAllGone()) {
-                return new NotFoundException("there is nothing to read for the reader group " + group + ": "
-                        + String.join(", ", deleted.keySet())
-                        + (deleted.size() == 1 ? " was deleted" : " were deleted"));
+                return new NotFoundException(
+                        "reader group " + group + " has no streams to read: " + String.join(", ", deleted.keySet())
+                                + (deleted.size() == 1 ? " was deleted" : " were deleted"));
             }
             SortedMap<String, Deleted> all = new TreeMap<>(deleted);
             SegmentName.parse(segment).ifPresent(name -> all.putIfAbsent(name.scopedStream(), Deleted.EVENTS));
@@ -85,20 +85,22 @@ final class DeletedData {
             all.forEach((stream, what) -> missing.add(
                     switch (what) {
                         case STREAM -> stream + " was deleted";
-                        case FORMER_STREAM -> stream + " was deleted and created again";
-                        default -> "events of " + stream + " were deleted before they were read";
+                        case FORMER_STREAM -> stream + " was deleted and recreated";
+                        default -> "events in " + stream + " were deleted before they were read";
                     }));
-            return new TruncatedException(
-                    "the reader group " + group + " has missed something: " + String.join(", ", missing), -1);
+            return new TruncatedException("reader group " + group + " missed data: " + String.join(", ", missing), -1);
         }
     }
 
-    /** Finds out where a group goes on that nobody reads, or whose reader has just left. */
+    /** Computes the resume position for a group that has no readers, or whose reader has just left. */
     static Future<Skipped> skip(Resources resources, GroupState state) {
         return skip(resources, state, stream -> true);
     }
 
-    /** The same for the streams of which it has no segment. What is missing in the others is for their readers to find, and to tell. */
+    /**
+     * Like {@link #skip}, but only for streams in which the group has no segments. Deletions in other streams are
+     * detected and reported by their readers.
+     */
     static Future<Skipped> findStreams(Resources resources, GroupState state) {
         return skip(resources, state, stream -> !hasSegments(state, stream));
     }
@@ -116,7 +118,10 @@ final class DeletedData {
         return done.map(all -> new Skipped(data.result(state), data.found));
     }
 
-    /** Whether a stream of the group has nothing that is read or will be: it was read to its end, or was deleted. */
+    /**
+     * Returns whether any unbounded stream has no current or future segments in the group, because it was fully read or
+     * deleted.
+     */
     static boolean isStreamMissing(GroupState state) {
         return state.config().settings().streams().entrySet().stream()
                 .anyMatch(stream -> stream.getValue().to().isEmpty() && !hasSegments(state, stream.getKey()));
@@ -169,7 +174,7 @@ final class DeletedData {
                 });
     }
 
-    /** The segments of a stream that nobody has, the oldest first. */
+    /** Returns a stream's unassigned segments, oldest first. */
     private List<String> free(String stream) {
         return state.unassigned().keySet().stream()
                 .filter(segment -> isOf(stream, segment))
@@ -178,12 +183,12 @@ final class DeletedData {
     }
 
     /**
-     * Whether there is another stream under the name of one that a group has read to its end: one that takes data, or never
-     * had the segments of the last checkpoint. Nothing else in the state tells which stream was read, so a sealed one counts
-     * as the same if that checkpoint has none of its name.
+     * Checks whether a fully read stream has been recreated, meaning that it is writable or never contained the last
+     * checkpoint's segments. The state holds no other stream identity, so a sealed stream is assumed to be the original
+     * if the last checkpoint does not reference it.
      */
     static Future<Boolean> isCreatedAgain(Resources resources, StreamName stream, GroupState state) {
-        // The highest number is of the newest stream, whatever its epoch.
+        // The highest segment number belongs to the newest incarnation of the stream, regardless of epoch.
         Optional<Long> read = state.checkpoints().last().keySet().stream()
                 .filter(segment -> isOf(stream.toString(), segment))
                 .map(DeletedData::id)
@@ -228,7 +233,7 @@ final class DeletedData {
                 .compose(left -> pass(stream, head, Set.copyOf(left)));
     }
 
-    /** Passes the oldest deleted segment, and then the others. */
+    /** Skips deleted segments recursively, oldest first. */
     private Future<Void> pass(StreamName stream, SortedMap<Long, Long> head, Set<Long> left) {
         String name = stream.toString();
         Optional<String> deleted = free(name).stream()
@@ -267,7 +272,7 @@ final class DeletedData {
                         SKIPPER, segment, Optional.ofNullable(state.ranges().get(segment)), followers));
     }
 
-    /** Moves a segment that was truncated to where it begins now. */
+    /** Advances the position in a truncated segment to its start offset. */
     private void move(String stream, String segment, long start) {
         long offset = state.unassigned().getOrDefault(segment, Place.FINISHED);
         if (offset >= 0 && offset < start) {

@@ -5,9 +5,10 @@ import io.headrace.client.ReaderGroupConfiguration;
 import java.util.UUID;
 
 /**
- * The settings of a group as the controller has them.
+ * A reader group's configuration as stored by the controller.
  *
- * @param id of this incarnation of the group
- * @param generation 0 at first, one more with each change; -1 if the controller never knew the group
+ * @param id the ID of this incarnation of the group
+ * @param generation starts at 0 and is incremented by each update; -1 if the group was never registered with the
+ *     controller
  */
 public record GroupConfig(ReaderGroupConfiguration settings, UUID id, long generation) {}

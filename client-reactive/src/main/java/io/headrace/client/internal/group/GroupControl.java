@@ -30,7 +30,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
 
-/** Manages a group without being a member of it. On its loop. */
+/** Administers a reader group without joining it. Confined to the event loop. */
 public final class GroupControl {
     private static final Duration POLL = Duration.ofMillis(200);
 
@@ -48,23 +48,27 @@ public final class GroupControl {
         this.shared = GroupModel.share(resources, scope, group, change -> {});
     }
 
-    /** Ends it; what is under way fails. */
+    /** Closes this instance and fails pending operations. */
     public void end() {
         shared.end();
     }
 
-    /** Makes the group; false if there is one with these settings. {@link ConflictException} if it has others. */
+    /**
+     * Creates the group. Completes with false if it already exists with the same configuration, and fails with
+     * {@link ConflictException} if the configuration differs.
+     */
     public Future<Boolean> create(ReaderGroupConfiguration settings) {
         UUID id = UUID.randomUUID();
         return calls.create(scope, group, new GroupConfig(settings, id, 0)).compose(stored -> {
             if (!stored.settings().equals(settings)) {
-                return Future.failedFuture(
-                        new ConflictException("the reader group " + scope + '/' + group + " has other settings"));
+                return Future.failedFuture(new ConflictException(
+                        "reader group " + scope + '/' + group + " already exists with a different configuration"));
             }
             if (stored.generation() > 0) {
                 return Future.succeededFuture(false);
             }
-            // Also if the group existed: its creator may have failed before this step.
+            // Initialize the state even if the group already existed, since its creator may have failed before this
+            // step.
             return InitialSegments.of(resources, stored)
                     .compose(initial -> shared.beginWith(initial.first(stored)))
                     .map(initialized -> stored.id().equals(id));
@@ -87,7 +91,10 @@ public final class GroupControl {
         return shared.fetch();
     }
 
-    /** Declares a reader gone; others go on at the position, or at the last checkpoint. */
+    /**
+     * Marks a reader as offline. Other readers resume from {@code position}, or from the last checkpoint if it is
+     * empty.
+     */
     public Future<Void> offline(String reader, Optional<Position> position) {
         Map<String, Long> offsets = new TreeMap<>();
         position.ifPresent(known -> known.places().forEach((segment, place) -> offsets.put(segment, place.offset())));
@@ -98,24 +105,24 @@ public final class GroupControl {
                 .mapEmpty();
     }
 
-    /** Asks all readers to pass a checkpoint; succeeds when that is written. */
+    /** Initiates a checkpoint for all readers. Completes once the request is written. */
     public Future<Void> beginCheckpoint(String name) {
         return shared.fetch()
                 .compose(fetched -> shared.update(state -> {
                     if (state.checkpoints().names().contains(name)) {
-                        throw new ConflictException("there is a checkpoint " + name);
+                        throw new ConflictException("checkpoint " + name + " already exists");
                     }
                     if (!Checkpoints.isSilent(name)
                             && state.checkpoints().outstanding()
                                     >= state.config().settings().maxCheckpoints()) {
-                        throw new ConflictException("too many checkpoints are under way");
+                        throw new ConflictException("too many checkpoints in progress");
                     }
                     return List.of(new CreateCheckpoint(name));
                 }))
                 .mapEmpty();
     }
 
-    /** Waits until all readers have passed a checkpoint. Stops asking when the subscriber cancels. */
+    /** Waits until all readers have passed a checkpoint. Polling stops when the subscriber cancels. */
     public Single<Checkpoint> awaitCheckpoint(String name) {
         Loop loop = resources.loop();
         return Single.create(answer -> {
@@ -152,8 +159,8 @@ public final class GroupControl {
     private Future<Checkpoint> result(String name, GroupState state) {
         Map<String, Long> offsets = state.checkpoints().offsets().get(name);
         if (offsets == null) {
-            return Future.failedFuture(new UnavailableException(
-                    "the checkpoint " + name + " was forgotten before it was seen to be complete"));
+            return Future.failedFuture(
+                    new UnavailableException("checkpoint " + name + " was cleared before its result could be read"));
         }
         Checkpoint result = new Checkpoint(name, Cuts.byStream(offsets));
         return state.checkpoints().areMany()
@@ -161,7 +168,7 @@ public final class GroupControl {
                 : Future.succeededFuture(result);
     }
 
-    /** Restarts the group with settings that are computed from its state. All readers are offline afterwards. */
+    /** Resets the group to a configuration derived from its current state. All readers go offline. */
     public Future<Void> reset(Function<? super GroupState, ReaderGroupConfiguration> settings) {
         return shared.fetch().compose(state -> {
             GroupConfig wanted = new GroupConfig(
@@ -187,15 +194,18 @@ public final class GroupControl {
     }
 
     /**
-     * Finishes a reset that somebody else has begun, who may be gone: takes the configuration at the controller over
-     * into the state.
+     * Applies the controller's configuration to the state. This completes a reset started by another client, which may
+     * have failed.
      */
     Future<Void> adopt() {
         return calls.get(scope, group)
                 .compose(stored -> InitialSegments.of(resources, stored).compose(initial -> begin(initial, stored)));
     }
 
-    /** How many bytes are left to read, from the last checkpoint on, or from what readers have told if there was none. */
+    /**
+     * Computes the number of unread bytes after the last checkpoint, or after the readers' reported positions if no
+     * checkpoint exists.
+     */
     public Future<Long> unreadBytes() {
         return shared.fetch().compose(state -> {
             SortedMap<String, Long> read = state.checkpoints().last().isEmpty()
@@ -210,11 +220,11 @@ public final class GroupControl {
         });
     }
 
-    /** What is left to read of each stream, by {@code scope/stream}. */
+    /** Computes the lag of each stream, keyed by {@code scope/stream}. */
     public Future<SortedMap<String, StreamLag>> lag() {
         return shared.fetch().compose(state -> {
             SortedMap<String, Long> places = new TreeMap<>();
-            // Some that are to be read later may follow others that were read to their ends.
+            // Include future segments, since they may follow segments that are already fully read.
             state.future().keySet().forEach(segment -> places.put(segment, 0L));
             GroupView.lastRead(state).values().forEach(cut -> places.putAll(Cuts.bySegment(cut)));
             Map<String, StreamCut> cuts = Cuts.byStream(places);
@@ -235,7 +245,7 @@ public final class GroupControl {
         });
     }
 
-    /** What the controller knows of the cuts before which the group does not need data, by {@code scope/stream}. */
+    /** Fetches the cuts up to which the group has released data, keyed by {@code scope/stream}. */
     public Future<SortedMap<String, StreamCut>> released() {
         return settings().compose(settings -> {
             SortedMap<String, StreamCut> cuts = new TreeMap<>();
@@ -251,7 +261,7 @@ public final class GroupControl {
         });
     }
 
-    /** Tells the controller that the group does not need data before these cuts. */
+    /** Notifies the controller that the group no longer needs the data before these cuts. */
     public Future<Void> release(List<StreamCut> cuts) {
         return shared.fetch().compose(state -> {
             Future<Void> done = Future.succeededFuture();
@@ -262,7 +272,7 @@ public final class GroupControl {
         });
     }
 
-    /** Moves unassigned segments past skipped damage, and returns their new offsets. */
+    /** Advances unassigned segments past skipped damaged ranges and completes with their new offsets. */
     public Future<SortedMap<String, Long>> skipDamage() {
         return DamageSkipper.skip(resources, shared);
     }

@@ -24,13 +24,13 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Measures what a group has not read of a stream, also if some of it, or all, was deleted. On the loop. */
+/** Computes a group's lag on one stream, accounting for partially or fully deleted data. Confined to the event loop. */
 final class GroupLag {
     private final Resources resources;
     private final StreamName stream;
     private final SortedMap<Long, Long> ends;
 
-    /** @param ends where the group ends, by segment id; empty if it does not */
+    /** @param ends the group's end offsets by segment ID; empty if unbounded */
     private GroupLag(Resources resources, StreamName stream, SortedMap<Long, Long> ends) {
         this.resources = resources;
         this.stream = stream;
@@ -38,10 +38,10 @@ final class GroupLag {
     }
 
     /**
-     * What is left behind a place.
+     * Computes the unread data after the given offsets.
      *
-     * @param places by segment id; empty if the group has read the stream to its end
-     * @param state of the group; what follows the segments in which it ends does not count
+     * @param places the read offsets by segment ID; empty if the group has read the entire stream
+     * @param state the group state; data after its end segments is excluded
      */
     static Future<StreamLag> of(Resources resources, StreamName stream, Map<Long, Long> places, GroupState state) {
         SortedMap<Long, Long> own = new TreeMap<>();
@@ -58,7 +58,7 @@ final class GroupLag {
                         : Future.failedFuture(cause));
     }
 
-    /** Adds the time of the oldest event that is left. */
+    /** Adds the write time of the oldest unread event. */
     static Future<StreamLag> withTime(Resources resources, StreamName stream, StreamLag lag) {
         Map<Long, Long> places = new TreeMap<>();
         lag.unread().stream()
@@ -75,13 +75,13 @@ final class GroupLag {
                                 times.values().stream()
                                         .min(Comparator.naturalOrder())
                                         .map(Instant::ofEpochMilli)))
-                        // A server of Pravega does not know, and the stream may have been deleted just now.
+                        // Pravega servers do not support this call, and the stream may have just been deleted.
                         .recover(cause -> cause instanceof RejectedException || cause instanceof NotFoundException
                                 ? Future.succeededFuture(lag)
                                 : Future.failedFuture(cause));
     }
 
-    /** The group has read the stream to its end, but there may be another one of that name. */
+    /** Computes the lag on a fully read stream, which may since have been recreated. */
     private Future<StreamLag> behindEnd(SortedMap<Long, Long> head, GroupState state) {
         return ends.isEmpty()
                 ? DeletedData.isCreatedAgain(resources, stream, state)
@@ -112,7 +112,10 @@ final class GroupLag {
                         cause instanceof RejectedException ? refused(places, head) : Future.failedFuture(cause));
     }
 
-    /** Either the place is behind the end of the group, or it belongs to a former stream of that name. */
+    /**
+     * Handles offsets rejected by the controller. They are either past the group's end cut or belong to a previous
+     * incarnation of the stream.
+     */
     private Future<StreamLag> refused(Map<Long, Long> places, SortedMap<Long, Long> head) {
         return resources
                 .streams()
@@ -139,7 +142,7 @@ final class GroupLag {
                 .map(all -> asked.stream().flatMap(one -> one.result().stream()).toList());
     }
 
-    /** Empty if the segment has just been deleted. */
+    /** Fetches a segment's unread range. The result is empty if the segment has just been deleted. */
     private Future<Optional<SegmentRange>> range(long id, long from) {
         String name = Segments.nameOf(stream, id);
         long end = ends.getOrDefault(id, StreamCut.END_OF_SEGMENT);

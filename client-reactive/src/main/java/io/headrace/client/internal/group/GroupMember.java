@@ -23,49 +23,54 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reader as a member of its group. It looks at the state of the group from time to time, and acts on it step by step,
- * in the order of {@link #react}. Checkpoints come first: until the reader has passed one it does nothing else, so that
- * no segment changes hands in between. On its loop.
+ * Coordinates one reader with its group. Polls the group state and performs one action at a time, in the order defined
+ * by {@link #react}. A pending checkpoint blocks all other actions, so that no segment is reassigned before the reader
+ * has passed it. Confined to the event loop.
  */
 final class GroupMember {
     private static final Duration MIN_PAUSE = Duration.ofMillis(50);
 
-    /** A reset that takes longer is finished by the members, because whoever began it may be gone. */
+    /** Members complete a reset that exceeds this timeout, because its initiator may have failed. */
     private static final Duration MAX_RESET = Duration.ofSeconds(10);
 
     private static final long COMPACT_BYTES = 512 << 10;
     private static final int COMPACT_ONE_IN = 20;
 
-    /** How often it is tried to skip deleted data while others change the state. */
+    /** The maximum number of attempts to skip deleted data when the state is modified concurrently. */
     private static final int SKIP_ATTEMPTS = 10;
 
-    /** Reads the segments. */
+    /** Reads the segments assigned to this member. */
     interface Reader {
-        /** Begins to read a segment; at its end, if the place says so. */
+        /** Starts reading a segment at the given position, which may be the end of the segment. */
         void open(String segment, Place place, long endOffset);
 
-        /** Stops emitting from a segment, and returns how far it has come. It keeps its place until it is closed. */
+        /**
+         * Stops emitting from a segment and returns its current offset. The position is retained until {@link #close}.
+         */
         long stop(String segment);
 
-        /** Forgets a segment, which is not this reader's any more. */
+        /** Removes a segment that is no longer assigned to this reader. */
         void close(String segment);
 
-        /** How far it has come in all segments that were opened and not closed: emitted, or passed with a checkpoint. */
+        /** Returns the position in each open segment, as emitted or passed with a checkpoint. */
         SortedMap<String, Place> places();
 
-        /** Where others continue if this reader leaves. */
+        /** Returns the offsets at which other readers resume if this reader leaves. */
         Map<String, Long> leavingOffsets();
 
-        /** Whether anything was ever emitted. */
+        /** Returns whether any event has been emitted. */
         boolean hasRead();
 
-        /** Shows a checkpoint; true if that is passed now, false if {@link #passed} will be called. */
+        /**
+         * Delivers a checkpoint. Returns true if it is passed immediately, or false if {@link #passed} will be called
+         * later.
+         */
         boolean reach(String checkpoint);
 
-        /** A checkpoint that it was shown is over: passed and noted, or not waited for any more. */
+        /** Called when a delivered checkpoint has been written or abandoned. */
         void forget(String checkpoint);
 
-        /** Stops emitting events; it keeps its places. */
+        /** Stops emitting events but retains all positions. */
         void stopAll();
 
         void onEndOfData();
@@ -74,13 +79,13 @@ final class GroupMember {
     }
 
     private enum Phase {
-        /** Is not in the group yet. */
+        /** The member has not joined the group yet. */
         JOINING,
-        /** Waits until it looks at the state of the group again. */
+        /** Waiting for the next poll of the group state. */
         WAITING,
-        /** Reads the state, or does what follows from it. */
+        /** Fetching or processing the group state. */
         REACTING,
-        /** Does nothing more but leave. */
+        /** Stopped; the only remaining action is to leave the group. */
         ENDED
     }
 
@@ -94,15 +99,15 @@ final class GroupMember {
     private final Successors successors;
     private final GroupControl control;
 
-    /** When the group was last seen without a reset under way, or this member last tried to finish one. */
+    /** The last time this member observed no reset in progress or attempted to complete one. */
     private long resetSince = now();
 
     private Phase phase = Phase.JOINING;
 
-    /** Whether there is something new to react to since the state was last read. */
+    /** Whether a wakeup was requested since the last state fetch. */
     private boolean wokenUp;
 
-    /** Until it looks at the state again, while waiting. */
+    /** The timer for the next poll; active while waiting. */
     private Loop.@Nullable Cancellable timer;
 
     GroupMember(Resources resources, String scope, String group, String id, Reader reader) {
@@ -134,7 +139,7 @@ final class GroupMember {
                         this::fail);
     }
 
-    /** A stream may have been created again after the group had read it to its end. */
+    /** Checks for streams that were recreated after the group finished reading them. */
     private Future<GroupState> findStreams() {
         return skip(state -> state, DeletedData::findStreams, SKIP_ATTEMPTS)
                 .compose(skipped -> skipped.isAllGone()
@@ -143,8 +148,8 @@ final class GroupMember {
     }
 
     /**
-     * What is to be read next in a segment was deleted. Leaves the group behind everything that is missing, so that readers
-     * fail once for all of it.
+     * Handles the deletion of unread data in a segment. Leaves the group and advances it past all missing data, so that
+     * the loss causes only one reader failure.
      */
     void dataDeleted(String segment, HeadraceException cause) {
         if (phase == Phase.ENDED) {
@@ -159,10 +164,10 @@ final class GroupMember {
     }
 
     /**
-     * Lets the group go on behind deleted data.
+     * Advances the group past deleted data.
      *
-     * @param change made to the state first
-     * @param search finds where to go on
+     * @param change applied to the state first
+     * @param search computes the resume position
      */
     private Future<Skipped> skip(
             UnaryOperator<GroupState> change, BiFunction<Resources, GroupState, Future<Skipped>> search, int attempts) {
@@ -182,7 +187,7 @@ final class GroupMember {
         });
     }
 
-    /** Ends the membership, so that others take over what the reader had. */
+    /** Leaves the group, releasing this reader's segments to other members. */
     Future<Void> leave() {
         end();
         return membership.leave(reader::leavingOffsets, checkpoints::publish);
@@ -195,14 +200,14 @@ final class GroupMember {
         }
     }
 
-    /** The subscriber has passed what it was shown. */
+    /** Called when the subscriber has passed a delivered checkpoint. */
     void passed(String checkpoint) {
         if (checkpoints.passed(checkpoint)) {
             wakeUp();
         }
     }
 
-    /** A segment was read to its end. What follows it is written to the state when a checkpoint is passed. */
+    /** Called when a segment is fully read. Its successors are written to the state when a checkpoint is passed. */
     void onFinished(String segment) {
         checkpoints.atEnd(segment);
         successors
@@ -221,7 +226,7 @@ final class GroupMember {
                         });
     }
 
-    /** Looks at the state now, or again when what is under way is done. */
+    /** Polls the state immediately, or after the current action completes. */
     private void wakeUp() {
         wokenUp = true;
         if (phase == Phase.WAITING) {
@@ -264,7 +269,7 @@ final class GroupMember {
         return left.compareTo(MIN_PAUSE) < 0 ? MIN_PAUSE : left;
     }
 
-    /** Does the next thing that is to be done; the result says whether there may be more. */
+    /** Performs the next due action. Completes with true if more actions may be due. */
     private Future<Boolean> react(GroupState state) {
         if (phase == Phase.ENDED) {
             return Future.succeededFuture(false);

@@ -22,10 +22,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The membership of one reader in a group, through which it changes the state of the group. It lasts until the reader
- * leaves, is declared offline or the group is reset. The state knows readers only by name: a later reader looks the
- * same as a former one of that name, which could remove it by mistake. So a membership ends for good with the record
- * that removed the reader. On the loop.
+ * One reader's membership in a group, through which it updates the group state. The membership lasts until the reader
+ * leaves or is marked offline, or the group is reset.
+ *
+ * <p>The state identifies readers only by name, so a stale reader could accidentally remove a newer reader with the
+ * same name. To prevent this, a membership ends permanently with the record that removed the reader. Confined to the
+ * event loop.
  */
 final class GroupMembership implements Shared<GroupState, GroupRecord> {
     private final String name;
@@ -33,21 +35,18 @@ final class GroupMembership implements Shared<GroupState, GroupRecord> {
     private final SharedState<GroupState, GroupRecord> shared;
 
     /**
-     * A random distance that is written on joining. Until the reader reports a real one, it tells this reader from
-     * others of its name.
+     * A random distance written on joining. It distinguishes this reader from others with the same name until a real
+     * distance is reported.
      */
     private final long mark = ThreadLocalRandom.current().nextLong(GroupState.MIN_DISTANCE, Long.MAX_VALUE);
 
     /**
-     * Whether the record of joining was sent. Until that is answered, the reader may be in the group, or get into it
-     * later.
+     * Whether the join record has been sent. Until the response arrives, the join may have taken effect or may still do
+     * so.
      */
     private boolean isSent;
 
-    /**
-     * Id of the group that the reader has joined, since another group may be made under the same name; null before
-     * joining.
-     */
+    /** The ID of the joined group, used to detect a group recreated under the same name. Null before joining. */
     private @Nullable UUID joined;
 
     private boolean endedByOthers;
@@ -64,13 +63,16 @@ final class GroupMembership implements Shared<GroupState, GroupRecord> {
         endedByOthers |= joined != null && ends;
     }
 
-    /** Fails with {@link ConflictException} if there is a reader of that name, {@link NotFoundException} without a group. */
+    /**
+     * Joins the group. Fails with {@link ConflictException} if the reader name is in use, or with
+     * {@link NotFoundException} if the group does not exist.
+     */
     Future<GroupState> join() {
         return shared.update(state -> {
                     isSent = false;
                     if (state.isOnline(id)) {
-                        throw new ConflictException("the group " + name + " has a reader " + id
-                                + "; if that reader is gone, declare it offline first");
+                        throw new ConflictException("reader " + id + " is already online in reader group " + name
+                                + "; if it is no longer running, mark it offline first");
                     }
                     isSent = true;
                     return List.of(new AddReader(id), new UpdateDistance(id, mark, Map.of()));
@@ -81,18 +83,18 @@ final class GroupMembership implements Shared<GroupState, GroupRecord> {
                 })
                 .recover(cause -> Future.failedFuture(
                         cause instanceof NotFoundException
-                                ? new NotFoundException("there is no reader group " + name, cause)
+                                ? new NotFoundException("reader group " + name + " does not exist", cause)
                                 : cause));
     }
 
-    /** Whether the reader that is online under that name is this one. */
+    /** Returns whether this membership still owns the reader name. */
     boolean isHeld(GroupState state) {
         return state.config().id().equals(joined) && !endedByOthers && state.isOnline(id);
     }
 
     ClosedException ended() {
         return new ClosedException(
-                "the reader " + id + " of the group " + name + " was declared offline, or the group begins anew");
+                "reader " + id + " in reader group " + name + " was marked offline, or the group was reset");
     }
 
     Future<GroupState> fetch() {
@@ -104,7 +106,7 @@ final class GroupMembership implements Shared<GroupState, GroupRecord> {
         return shared.current();
     }
 
-    /** As declared. Once the membership is over, it fails with {@link ClosedException} and writes nothing. */
+    /** Updates the group state. Fails with {@link ClosedException}, without writing, if the membership has ended. */
     @Override
     public Future<GroupState> update(Function<? super GroupState, ? extends List<? extends GroupRecord>> changes) {
         return shared.update(state -> {
@@ -129,11 +131,11 @@ final class GroupMembership implements Shared<GroupState, GroupRecord> {
     }
 
     /**
-     * Leaves the group, after everything that is under way, which may be the joining. Writes nothing if the membership
-     * is over already.
+     * Leaves the group after all pending operations, including the join, have completed. Skips the write if the
+     * membership has already ended.
      *
-     * @param offsets where others continue in its segments
-     * @param last done with the state in which the group is left
+     * @param offsets supplies the offsets at which other readers resume
+     * @param last the action to run after leaving, before the state is closed
      */
     Future<Void> leave(Supplier<Map<String, Long>> offsets, Supplier<Future<?>> last) {
         return shared.update(state -> leaving(state, offsets))
@@ -152,7 +154,7 @@ final class GroupMembership implements Shared<GroupState, GroupRecord> {
         if (joined != null || !isSent) {
             return List.of();
         }
-        // It is unknown whether the reader has joined. If not, any write makes a joining that is still under way fail.
+        // The outcome of the join is unknown. If it has not been applied yet, any write makes it fail.
         return List.of(
                 state.isOnline(id) && state.distances().getOrDefault(id, 0L) == mark
                         ? new RemoveReader(id, Map.of())

@@ -15,7 +15,7 @@ import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
-/** Defines the state of a reader group and its changes, which are shared through a stream. */
+/** The {@link StateModel} for reader group state, which is shared through a stream. */
 final class GroupModel implements StateModel<GroupState, GroupRecord> {
     private static final Serializer<GroupRecord> CHANGES = new Serializer<>() {
         @Override
@@ -44,14 +44,14 @@ final class GroupModel implements StateModel<GroupState, GroupRecord> {
             if (first instanceof Replace replace) {
                 return replace.state();
             }
-            throw new ProtocolException("a reader group cannot begin with " + first);
+            throw new ProtocolException("invalid initial reader group record: " + first);
         }
     };
 
     /**
-     * A copy of the state of a group.
+     * Creates a local replica of a group's state.
      *
-     * @param onRead is told what others changed
+     * @param onRead notified of changes made by other clients
      */
     static SharedState<GroupState, GroupRecord> share(
             Resources resources, String scope, String group, Consumer<GroupRecord> onRead) {

@@ -7,14 +7,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** A change to a {@link GroupState}. Segments are given by their full names, offsets in bytes; -1 is the end of a segment. */
+/**
+ * A change to a {@link GroupState}. Segments are identified by qualified name. Offsets are in bytes, and -1 denotes the
+ * end of a segment.
+ */
 public sealed interface GroupRecord {
 
     /**
-     * The group begins, or begins anew.
+     * Initializes or resets the group.
      *
-     * @param starts the segments to read, and where to begin
-     * @param ends where to end in a segment; {@link Long#MAX_VALUE} for its end. What follows these is not read.
+     * @param starts the start positions by segment
+     * @param ends the end offsets by segment, where {@link Long#MAX_VALUE} denotes the end of the segment; successors
+     *     of these segments are not read
      */
     record Start(GroupConfig config, Map<String, Place> starts, Map<String, Long> ends) implements GroupRecord {
         public Start {
@@ -23,15 +27,15 @@ public sealed interface GroupRecord {
         }
     }
 
-    /** The state is replaced by another. */
+    /** Replaces the entire state. */
     record Replace(GroupState state) implements GroupRecord {}
 
     record AddReader(String reader) implements GroupRecord {}
 
     /**
-     * A reader leaves, or is declared gone.
+     * Removes a reader that has left or was marked offline.
      *
-     * @param offsets where others continue in its segments; without an offset, where the state says
+     * @param offsets the resume offsets for the reader's segments; missing entries default to the offsets in the state
      */
     record RemoveReader(String reader, Map<String, Long> offsets) implements GroupRecord {
         public RemoveReader {
@@ -44,9 +48,9 @@ public sealed interface GroupRecord {
     record AcquireSegment(String reader, String segment) implements GroupRecord {}
 
     /**
-     * A reader tells how far it is.
+     * Reports a reader's progress.
      *
-     * @param distance a measure of its load
+     * @param distance a measure of the reader's load
      */
     record UpdateDistance(String reader, long distance, Map<String, Place> places) implements GroupRecord {
         public UpdateDistance {
@@ -55,9 +59,9 @@ public sealed interface GroupRecord {
     }
 
     /**
-     * A segment takes over from others.
+     * A successor segment.
      *
-     * @param predecessors ids of all that it takes over from
+     * @param predecessors the IDs of all its predecessors
      */
     record FutureSegment(Set<Long> predecessors, Optional<KeyRange> range) {
         public FutureSegment {
@@ -65,7 +69,7 @@ public sealed interface GroupRecord {
         }
     }
 
-    /** A reader has read a segment to its end. */
+    /** Records that a reader has finished reading a segment. */
     record CompleteSegment(
             String reader, String segment, Optional<KeyRange> range, Map<String, FutureSegment> successors)
             implements GroupRecord {
@@ -74,25 +78,25 @@ public sealed interface GroupRecord {
         }
     }
 
-    /** A reader passes a checkpoint, and tells where it is in all its segments. */
+    /** Records that a reader has passed a checkpoint, with its offsets in all assigned segments. */
     record PassCheckpoint(String checkpoint, String reader, Map<String, Long> offsets) implements GroupRecord {
         public PassCheckpoint {
             offsets = Map.copyOf(offsets);
         }
     }
 
-    /** All readers are asked to pass a checkpoint. */
+    /** Initiates a checkpoint for all readers. */
     record CreateCheckpoint(String checkpoint) implements GroupRecord {}
 
-    /** All older checkpoints are forgotten. */
+    /** Clears all checkpoints older than the named one. */
     record ClearCheckpointsBefore(String checkpoint) implements GroupRecord {}
 
-    /** Whether the controller was told of the last checkpoint. */
+    /** Records whether the last checkpoint has been published to the controller. */
     record SetPublished(boolean published) implements GroupRecord {}
 
-    /** Whether somebody is about to begin the group anew. */
+    /** Records whether a reset is in progress. */
     record SetUpdating(boolean updating) implements GroupRecord {}
 
-    /** Checkpoints that are under way will not complete. */
+    /** Cancels the checkpoints in progress. */
     record RemoveOutstandingCheckpoints() implements GroupRecord {}
 }

@@ -29,18 +29,18 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
 /**
- * What all members of a reader group agree on. Segments are given by their full names, offsets in bytes. Immutable: {@link
- * #apply} is the only way from one state to the next, and depends on nothing else, so that every member of whatever client
- * comes to the same state.
+ * The immutable state shared by all members of a reader group. Segments are identified by qualified name, and offsets
+ * are in bytes. All transitions go through {@link #apply}, which is deterministic, so every member reaches the same
+ * state regardless of client implementation.
  *
- * @param distances of the readers that are online, by reader: a measure of load
- * @param assigned the segments of each reader that is online, and where it began, or was at the last checkpoint
- * @param unassigned segments that nobody has, and where to go on
- * @param future segments that are to be read later, and the ids of those that have to be read before
- * @param ends where to end in a segment; what follows these segments is not read
- * @param lastRead how far segments are read, as readers have told
- * @param ranges parts of the key space, as far as they are known
- * @param updating whether somebody is about to begin the group anew
+ * @param distances a load measure for each online reader
+ * @param assigned each online reader's segments, with the offsets at acquisition or at the last checkpoint
+ * @param unassigned the unassigned segments and their resume offsets
+ * @param future the segments to be read later, with the IDs of their unfinished predecessors
+ * @param ends the end offsets by segment; successors of these segments are not read
+ * @param lastRead the offsets last reported by readers
+ * @param ranges the known key ranges by segment
+ * @param updating whether a reset is in progress
  */
 public record GroupState(
         GroupConfig config,
@@ -53,7 +53,7 @@ public record GroupState(
         SortedMap<String, KeyRange> ranges,
         Checkpoints checkpoints,
         boolean updating) {
-    /** Smaller distances count as this one. */
+    /** Smaller distances are clamped to this value. */
     static final long MIN_DISTANCE = 30_000;
 
     public GroupState {
@@ -66,7 +66,7 @@ public record GroupState(
         ranges = Collections.unmodifiableSortedMap(ranges);
     }
 
-    /** The state in which a group begins. */
+    /** Returns a group's initial state. */
     public static GroupState of(Start start) {
         Draft draft = new Draft(start.config());
         start.starts().forEach((segment, place) -> {
@@ -82,18 +82,18 @@ public record GroupState(
         return assigned.containsKey(reader);
     }
 
-    /** The segments of a reader, and where it was when it was last noted; none if it is not online. */
+    /** Returns a reader's segments and their last recorded offsets, or an empty map if the reader is offline. */
     public SortedMap<String, Long> segmentsOf(String reader) {
         return assigned.getOrDefault(reader, Collections.emptySortedMap());
     }
 
-    /** How many segments are being read or could be. */
+    /** Returns the number of assigned and unassigned segments. */
     public int segments() {
         return unassigned.size()
                 + assigned.values().stream().mapToInt(Map::size).sum();
     }
 
-    /** Whether nothing is left to read. */
+    /** Returns whether all segments have been read. */
     public boolean isAtEnd() {
         return future.isEmpty() && segments() == 0;
     }
@@ -102,7 +102,7 @@ public record GroupState(
         return new Place(offset, Optional.ofNullable(ranges.get(segment)));
     }
 
-    /** The same state with more segments that nobody has, and where to go on in them. */
+    /** Returns a copy with additional unassigned segments at the given offsets. */
     GroupState withSegments(Map<String, Long> more) {
         Draft draft = new Draft(this);
         draft.unassigned.putAll(more);
@@ -111,9 +111,9 @@ public record GroupState(
     }
 
     /**
-     * The same state with another last checkpoint.
+     * Returns a copy with a new last checkpoint.
      *
-     * @param known offsets; segments without one count as passed where the next reader would go on
+     * @param known the checkpoint offsets; missing segments default to their resume offsets
      */
     GroupState withCheckpoint(Map<String, Long> known) {
         Draft draft = new Draft(this);
@@ -125,9 +125,9 @@ public record GroupState(
     }
 
     /**
-     * The next state.
+     * Applies a record and returns the resulting state.
      *
-     * @throws IllegalStateException if the record does not fit this state; no correct member writes such a record
+     * @throws IllegalStateException if the record is invalid in this state, which indicates a faulty member
      */
     public GroupState apply(GroupRecord change) {
         if (change instanceof Start start) {
@@ -142,9 +142,9 @@ public record GroupState(
     }
 
     /**
-     * The state after a segment is completed, as it should be. By the record alone, the successors of another stream's segment with the
-     * same id would be read too early. Pravega's client applies it so, and therefore {@link #apply} has to; see {@code
-     * findings/pravega-client-group-of-streams.sh}.
+     * Completes a segment without affecting other streams. The Pravega client also unblocks the successors of segments
+     * with the same ID in other streams, which are then read too early. {@link #apply} must reproduce that behavior;
+     * see {@code findings/pravega-client-group-of-streams.sh}.
      */
     GroupState completed(CompleteSegment complete) {
         Draft next = new Draft(this);
@@ -152,7 +152,10 @@ public record GroupState(
         return next.state();
     }
 
-    /** What to write for these changes: they themselves, or the whole state after them if that has to be as by {@link #completed}. */
+    /**
+     * Returns the records to write for the given changes: the changes themselves, or a full state replacement if
+     * {@link #apply} and {@link #completed} would produce different results.
+     */
     List<GroupRecord> recordsFor(List<GroupRecord> changes) {
         GroupState state = this;
         boolean areHarmless = true;
@@ -165,12 +168,12 @@ public record GroupState(
     }
 
     private static IllegalStateException misfit(GroupRecord change) {
-        return new IllegalStateException(change + " does not fit to the state of the group");
+        return new IllegalStateException("record " + change + " is invalid in the current reader group state");
     }
 
-    /** A state that is being made. */
+    /** A mutable builder for the next state. */
     private static final class Draft {
-        /** What each type of record does, but for those that replace the whole state. */
+        /** Handlers by record type, excluding records that replace the entire state. */
         private static final Map<Class<?>, BiConsumer<Draft, GroupRecord>> EFFECTS = Map.ofEntries(
                 on(AddReader.class, Draft::addReader),
                 on(RemoveReader.class, Draft::removeReader),
@@ -232,7 +235,7 @@ public record GroupState(
         void apply(GroupRecord change) {
             BiConsumer<Draft, GroupRecord> effect = EFFECTS.get(change.getClass());
             if (effect == null) {
-                throw new IllegalStateException("nobody has said what " + change.getClass() + " does");
+                throw new IllegalStateException("no handler registered for " + change.getClass());
             }
             effect.accept(this, change);
         }
@@ -286,7 +289,7 @@ public record GroupState(
         }
 
         private void updateDistance(UpdateDistance update) {
-            // It is written without a condition: the reader may be gone.
+            // This record is written unconditionally, so the reader may already have been removed.
             distances.replace(update.reader(), Math.max(MIN_DISTANCE, update.distance()));
             update.places().forEach((segment, place) -> {
                 lastRead.replace(segment, place.offset());
@@ -294,7 +297,10 @@ public record GroupState(
             });
         }
 
-        /** @param inAllStreams whether the segments of other streams that wait for one with this id stop waiting, too */
+        /**
+         * @param inAllStreams whether to also unblock segments of other streams that have a predecessor with the same
+         *     ID
+         */
         private void completeSegment(CompleteSegment complete, boolean inAllStreams) {
             String segment = complete.segment();
             takeFrom(complete, complete.reader(), segment);

@@ -26,8 +26,8 @@ import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscriber;
 
 /**
- * One subscription to the events of a group member. Its {@link GroupMember} decides which segments it reads. A segment
- * that was read to its end keeps that place until a checkpoint is passed.
+ * A subscription to a group member's events. The {@link GroupMember} determines which segments are read. A fully read
+ * segment remains part of the position until a checkpoint is passed.
  */
 public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> implements GroupMember.Reader {
     private final Loop loop;
@@ -35,10 +35,10 @@ public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> 
     private final @Nullable Publisher<Position> acknowledgements;
     private final AtomicReference<@Nullable GroupSubscription<?>> latest;
 
-    /** Completes when the group knows that this reader has left it, or that could not be told. */
+    /** Completes when this reader has left the group, or the attempt to leave has failed. */
     private final Promise<Void> over = Promise.promise();
 
-    /** Completes when the previous subscription has left the group, if it was about to. */
+    /** Completes when the previous subscription, if terminated, has left the group. */
     private Future<Void> free = Future.succeededFuture();
 
     private final Acknowledged acknowledged = new Acknowledged();
@@ -47,7 +47,10 @@ public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> 
     private final PositionLog log = new PositionLog();
     private final Lanes<T> lanes;
 
-    /** Offset of the first event of each segment that this turn has emitted; kept if the subscriber cancels during the turn. */
+    /**
+     * The offset of the first event emitted from each segment in this turn. Retained if the subscriber cancels during
+     * the turn.
+     */
     private final Map<String, Long> turnBegan = new HashMap<>();
 
     private boolean hasRead;
@@ -78,14 +81,14 @@ public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> 
     }
 
     /**
-     * Joins a group for a subscriber.
+     * Joins a group on behalf of a subscriber.
      *
-     * @param showsCheckpoints whether checkpoints are emitted, for the subscriber to pass; if not, they are passed as soon
-     *     as they are seen, by what was emitted
-     * @param acknowledgements positions up to which the subscriber has dealt with events. Checkpoints are not emitted
-     *     then, and wait until everything has been acknowledged. Null if an event counts as dealt with when it is
-     *     emitted.
-     * @param latest the previous subscription under the same name, which may be about to leave; null when it has left
+     * @param showsCheckpoints whether checkpoints are emitted for the subscriber to pass; otherwise they are passed
+     *     automatically at the emitted position
+     * @param acknowledgements the positions up to which the subscriber has processed events, or null to treat events as
+     *     processed on emission. If set, checkpoints are not emitted and wait until all events are acknowledged.
+     * @param latest holds the previous subscription with the same reader name, which may still be leaving; cleared once
+     *     it has left
      */
     public static <T> void begin(
             Resources resources,
@@ -130,8 +133,8 @@ public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> 
     }
 
     /**
-     * Completes when the previous subscription has left, if it is about to. Until then the group refuses another reader
-     * of that name.
+     * Waits for a terminated previous subscription to leave. Until then, the group rejects another reader with the same
+     * name.
      */
     private Future<Void> whenFree() {
         GroupSubscription<?> former = latest.get();
@@ -150,7 +153,7 @@ public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> 
         }
     }
 
-    /** The client is being closed, and the group has to be told first. */
+    /** Leaves the group before the client closes. */
     private Future<Void> leaveAtShutdown() {
         fail(Loop.closed());
         Future<Void> begun = leaving;
@@ -161,25 +164,24 @@ public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> 
     protected void end() {
         Loop.Cancellable registered = shutdownHook;
         if (registered == null || leaving != null) {
-            return; // never started, or ended before
+            return; // never started, or already closed
         }
         if (listening != null) {
             listening.dispose();
         }
-        // They keep their places, which the group has to be told.
+        // The lanes retain their positions, which must be reported to the group.
         lanes.end();
         Future<Void> left = member.leave();
         leaving = left;
         left.onComplete(told -> registered.cancel());
-        // A subscription that is cancelled while it waits has nothing to leave, and the previous one may still be
-        // there.
+        // A subscription cancelled while waiting never joined, but the previous one may still be a member.
         Future.join(left, free).onComplete(told -> {
             latest.compareAndSet(this, null);
             over.complete();
         });
     }
 
-    /** Whether there is an event or, at a checkpoint, whether that is still to be emitted. */
+    /** Returns whether an event is available or, at a checkpoint, whether the checkpoint has yet to be emitted. */
     @Override
     protected boolean hasNext() {
         return barrier.isDown() ? barrier.next() != null : lanes.hasNext();
@@ -238,7 +240,10 @@ public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> 
         return taken(segment, lanes.stop(segment));
     }
 
-    /** Up to where the subscriber has read for certain, in a segment that was emitted up to {@code offset}. */
+    /**
+     * Returns the offset up to which the subscriber has definitely consumed a segment that was emitted up to
+     * {@code offset}.
+     */
     private long taken(String segment, long offset) {
         return isCancelledElsewhere() ? turnBegan.getOrDefault(segment, offset) : offset;
     }
@@ -263,11 +268,11 @@ public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> 
     @Override
     public Map<String, Long> leavingOffsets() {
         Map<String, Long> offsets = new TreeMap<>();
-        // A subscriber may pass a checkpoint and leave at once, before the checkpoint is written.
+        // A subscriber may pass a checkpoint and leave before the checkpoint is written.
         boolean isPassed = !showsCheckpoints || barrier.isPassed();
         for (Lane<T> lane : lanes.all()) {
             if (lane.isDataDeleted()) {
-                // Anybody who continued at an earlier offset would fail, too.
+                // A reader resuming at an earlier offset would also fail.
                 offsets.put(lane.segment(), lane.offset());
             } else if (isPassed) {
                 offsets.put(

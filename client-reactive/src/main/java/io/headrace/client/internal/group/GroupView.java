@@ -17,7 +17,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Extracts what users can ask about the state of a group. */
+/** Derives user-facing views from the group state. */
 public final class GroupView {
     private static final int SILENT_NAME_BYTES = 32;
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -49,14 +49,17 @@ public final class GroupView {
                 .toList();
     }
 
-    /** Where the group is: what readers have told of their segments, and where the next one begins with the others. */
+    /**
+     * Returns the group's position: the reported offsets of assigned segments and the resume offsets of unassigned
+     * segments.
+     */
     public static SortedMap<String, StreamCut> lastRead(GroupState state) {
         SortedMap<String, Long> places = new TreeMap<>(state.lastRead());
         places.putAll(state.unassigned());
         return Cuts.byStream(places);
     }
 
-    /** Where others would go on if all readers were gone. */
+    /** Returns the cuts at which reading would resume if all current readers went offline. */
     public static SortedMap<String, StreamCut> confirmed(GroupState state) {
         Map<String, Long> places = new TreeMap<>(state.unassigned());
         state.assigned().values().forEach(places::putAll);
@@ -68,8 +71,10 @@ public final class GroupView {
     }
 
     /**
-     * The settings of the group, but beginning at the given cuts. The group may have had other streams when these were taken,
-     * but not only others.
+     * Returns the group's configuration with the given start cuts. Cuts for streams that the group no longer reads are
+     * ignored.
+     *
+     * @throws IllegalArgumentException if cuts are given but none matches a stream of the group
      */
     public static ReaderGroupConfiguration startingAt(GroupState state, Map<String, StreamCut> cuts) {
         ReaderGroupConfiguration settings = state.config().settings();
@@ -80,13 +85,13 @@ public final class GroupView {
             }
         });
         if (byName.isEmpty() && !cuts.isEmpty()) {
-            throw new IllegalArgumentException("the checkpoint is of " + cuts.keySet() + ", and the group reads "
-                    + settings.streams().keySet());
+            throw new IllegalArgumentException("checkpoint covers streams " + cuts.keySet()
+                    + ", but the reader group reads " + settings.streams().keySet());
         }
         return settings.from(byName);
     }
 
-    /** A unique name for a silent checkpoint. */
+    /** Generates a unique name for a silent checkpoint. */
     public static String silentName() {
         byte[] random = new byte[SILENT_NAME_BYTES];
         RANDOM.nextBytes(random);

@@ -27,17 +27,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The segments that a group begins with. A cut in the middle of a scaling may name a segment that was read to its end,
- * together with a successor that was begun. If members got both, the completion of the first could offer the second
- * again after that was finished. So whoever begins the group completes such segments itself, in the name of a reader
- * that nobody ever sees.
+ * A reader group's initial segments. A cut taken during scaling may contain both a fully read segment and a partially
+ * read successor. If both were assigned, completing the predecessor could reintroduce the successor after it had been
+ * finished. The initializing client therefore completes such segments itself, using a synthetic reader.
  *
- * @param completions the changes after the first one
+ * @param completions the records that follow the start record
  */
 record InitialSegments(Map<String, Place> starts, Map<String, Long> ends, List<GroupRecord> completions) {
     private static final String COMPLETER = "beginning";
 
-    /** Finds out what a group with these settings begins with. On the loop. */
+    /** Resolves the initial segments for a group configuration. Must be called on the event loop. */
     static Future<InitialSegments> of(Resources resources, GroupConfig config) {
         Map<String, Place> starts = new TreeMap<>();
         Map<String, Long> ends = new TreeMap<>();
@@ -58,7 +57,7 @@ record InitialSegments(Map<String, Place> starts, Map<String, Long> ends, List<G
                 .map(completions -> new InitialSegments(starts, ends, completions));
     }
 
-    /** Offsets by segment id; none if the stream begins behind its end. */
+    /** Resolves the start offsets by segment ID. The result is empty if the start is past the end cut. */
     private static Future<Map<Long, Long>> begin(Resources resources, StreamName stream, Bounds bounds) {
         Future<SortedMap<Long, Long>> start = bounds.from().isPresent()
                 ? Future.succeededFuture(bounds.from().get().offsets())
@@ -74,7 +73,7 @@ record InitialSegments(Map<String, Place> starts, Map<String, Long> ends, List<G
     }
 
     private static Future<List<GroupRecord>> complete(Resources resources, GroupState start) {
-        // The oldest first, while the group still has its successors.
+        // Complete the oldest segment first, while its successors are still in the group.
         Iterator<String> finished = start.unassigned().entrySet().stream()
                 .filter(entry -> entry.getValue() < 0)
                 .map(Map.Entry::getKey)
@@ -104,7 +103,7 @@ record InitialSegments(Map<String, Place> starts, Map<String, Long> ends, List<G
         });
     }
 
-    /** All changes that begin the group with this configuration, whatever its state was. */
+    /** Returns the records that reset the group to this configuration from any state. */
     List<GroupRecord> changes(GroupConfig config) {
         Start start = new Start(config, starts, ends);
         List<GroupRecord> all = new ArrayList<>(List.of(start));
@@ -113,8 +112,8 @@ record InitialSegments(Map<String, Place> starts, Map<String, Long> ends, List<G
     }
 
     /**
-     * The first record of a new group, which is all there is at first. A whole state counts as a checkpoint where the
-     * group begins: the published client takes a state without one for that of a group that has read everything.
+     * Returns the single initial record of a new group. A full state includes a checkpoint at the start position,
+     * because the Pravega client treats a state without one as fully read.
      */
     GroupRecord first(GroupConfig config) {
         Start start = new Start(config, starts, ends);

@@ -16,8 +16,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Balances the segments of a group member: takes some, hands some over, and reports its progress to the others. On the
- * loop.
+ * Manages a group member's segment assignment: acquires and releases segments, and reports progress to the group.
+ * Confined to the event loop.
  */
 final class MemberAssignment {
     private final String id;
@@ -34,12 +34,12 @@ final class MemberAssignment {
         this.shared = shared;
     }
 
-    /** There may be segments to take. */
+    /** Clears the acquisition delay, because segments may have become available. */
     void acquireSoon() {
         acquireAt = now();
     }
 
-    /** Whether segments that nobody has may be taken now. */
+    /** Returns whether unassigned segments can be acquired now. */
     boolean mayAcquire(GroupState state) {
         return !state.unassigned().isEmpty() && acquireAt <= now();
     }
@@ -48,20 +48,19 @@ final class MemberAssignment {
         return reportAt <= now();
     }
 
-    /** When there will be something to do. */
+    /** Returns the {@link System#nanoTime} at which the next action is due. */
     long nextNanos(GroupState state) {
         return state.unassigned().isEmpty() ? reportAt : Math.min(acquireAt, reportAt);
     }
 
-    /** Takes its share of the unassigned segments, and begins to read them. */
+    /** Acquires this reader's share of the unassigned segments and starts reading them. */
     Future<Boolean> acquire() {
         return shared.update(state -> {
                     if (state.checkpoints().nextFor(id).isPresent()) {
                         return List.<GroupRecord>of();
                     }
                     List<GroupRecord> all = new ArrayList<>();
-                    // In random order: sorted by name, the last ones would wait for as long as others are handed
-                    // around.
+                    // Shuffle, because in name order the last segments would starve while others move between readers.
                     List<String> free = new ArrayList<>(state.unassigned().keySet());
                     Collections.shuffle(free);
                     free.stream()
@@ -89,10 +88,10 @@ final class MemberAssignment {
     }
 
     /**
-     * Hands a segment over if other readers have less. Does nothing if another checkpoint is to be passed, where the
-     * segment would be missing.
+     * Releases a segment if other readers have a lower load. Has no effect while another checkpoint is pending, because
+     * that checkpoint would omit the segment.
      *
-     * @param kept segments that are not handed over
+     * @param kept segments that must not be released
      */
     Future<Void> release(GroupState state, Set<String> kept) {
         Optional<String> chosen = releaseAt > now()
@@ -112,7 +111,8 @@ final class MemberAssignment {
                         open(state, segment, offset);
                         return null;
                     }
-                    // Only now: if this reader leaves meanwhile, it tells how far it has come.
+                    // Close only after the write, so that the reader can still report its offset if it leaves in
+                    // between.
                     reader.close(segment);
                     releaseAt = now() + Balance.releaseAfter(state, id).toNanos();
                     acquireAt = now() + Balance.acquireAfter(state, id).toNanos();
@@ -120,7 +120,7 @@ final class MemberAssignment {
                 });
     }
 
-    /** Reports the reader's progress to the others, if there was any. */
+    /** Reports the reader's position to the group if it has changed. */
     Future<Boolean> report(GroupState state) {
         reportAt = now() + Balance.reportAfter(state).toNanos();
         SortedMap<String, Place> places = new TreeMap<>(reader.places());
@@ -132,8 +132,8 @@ final class MemberAssignment {
     }
 
     /**
-     * Reports the same measure as the published client. With the true distance, readers of that client would hand all
-     * their segments to this one.
+     * Uses the same load measure as the Pravega client. Reporting the true distance would cause Pravega readers to
+     * release all their segments to this reader.
      */
     private UpdateDistance distance() {
         return new UpdateDistance(id, reader.hasRead() ? System.currentTimeMillis() : 0, reader.places());

@@ -25,11 +25,11 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the checkpoints of a group member. Shows them to the subscriber, writes the reader's places and its finished
- * segments when they are passed, and asks for new ones. On the loop.
+ * Manages a group member's checkpoints. Delivers them to the subscriber, writes the reader's positions and finished
+ * segments once they are passed, and initiates new ones. Confined to the event loop.
  */
 final class MemberCheckpoints {
-    /** Tells the controller from where on a group needs a stream. */
+    /** Publishes a group's retention cut to the controller. */
     interface Publication {
         Future<Void> tell(GroupConfig config, StreamCut cut);
     }
@@ -40,21 +40,18 @@ final class MemberCheckpoints {
     private final Shared<GroupState, GroupRecord> shared;
     private final MemberAssignment assignment;
 
-    /**
-     * Segments that were read to their end. They are not handed over: only the reader that has a segment can say that
-     * it is complete.
-     */
+    /** Fully read segments. They are never released, because only a segment's owner can mark it complete. */
     private final Set<String> atEnd = new HashSet<>();
 
-    /** Finished segments whose successors are known, with these. */
+    /** The resolved successors of each finished segment. */
     private final Map<String, Map<String, FutureSegment>> finished = new HashMap<>();
 
     private long createAt;
 
-    /** Shown to the subscriber, who has not passed it; null if there is none. */
+    /** The checkpoint delivered to the subscriber but not yet passed, or null. */
     private @Nullable String shown;
 
-    /** Passed by the subscriber, and not yet written. */
+    /** The checkpoint passed by the subscriber but not yet written, or null. */
     private @Nullable String passed;
 
     MemberCheckpoints(
@@ -70,15 +67,12 @@ final class MemberCheckpoints {
         this.assignment = assignment;
     }
 
-    /** Whether one was shown that was not passed: nothing else is done until it is. */
+    /** Returns whether a delivered checkpoint is pending, which blocks all other actions. */
     boolean isShown() {
         return shown != null;
     }
 
-    /**
-     * When the next automatic checkpoint is due, if the group has them and that is before {@code other}; otherwise
-     * {@code other}.
-     */
+    /** Returns the earlier of {@code other} and the time of the next automatic checkpoint, if enabled. */
     long nextNanos(long other) {
         return areMade() ? Math.min(createAt, other) : other;
     }
@@ -87,7 +81,7 @@ final class MemberCheckpoints {
         return areMade() && createAt <= now();
     }
 
-    /** The subscriber has passed what it was shown; false if it was not shown that. */
+    /** Records that the subscriber passed a checkpoint. Returns false if it is not the delivered checkpoint. */
     boolean passed(String checkpoint) {
         if (!checkpoint.equals(shown)) {
             return false;
@@ -96,14 +90,14 @@ final class MemberCheckpoints {
         return true;
     }
 
-    /** A segment was read to its end; {@link #finished} will tell what follows it. */
+    /** Marks a segment as fully read. Its successors are supplied later through {@link #finished}. */
     void atEnd(String segment) {
         atEnd.add(segment);
     }
 
     /**
-     * The successors of a finished segment are known. They are written when a checkpoint is passed, so the next one is
-     * due at once.
+     * Records a finished segment's successors. They are written only when a checkpoint is passed, so the next
+     * checkpoint becomes due immediately.
      */
     void finished(String segment, Map<String, FutureSegment> successors) {
         finished.put(segment, successors);
@@ -112,7 +106,7 @@ final class MemberCheckpoints {
         }
     }
 
-    /** Withdraws the checkpoint that was shown if the group no longer waits for it. */
+    /** Withdraws the delivered checkpoint if the group is no longer waiting for it. */
     void forgetUnless(Optional<String> next) {
         String old = shown;
         if (old != null && !next.equals(Optional.of(old))) {
@@ -122,7 +116,7 @@ final class MemberCheckpoints {
         }
     }
 
-    /** The next one that this member is to pass: shows it, and goes on when it was passed. */
+    /** Delivers this member's next checkpoint, or writes it if it has been passed. */
     Future<Boolean> reach(String checkpoint) {
         if (!Checkpoints.isSilent(checkpoint) && !checkpoint.equals(passed)) {
             if (checkpoint.equals(shown)) {
@@ -145,8 +139,8 @@ final class MemberCheckpoints {
                     }
                     PassCheckpoint pass = new PassCheckpoint(checkpoint, id, offsets());
                     List<GroupRecord> all = new ArrayList<>(List.of(pass));
-                    // A later checkpoint that is waiting already would have neither a completed segment nor its
-                    // successors.
+                    // Defer completion if another checkpoint is pending, since it would contain neither the segment nor
+                    // its successors.
                     boolean isLast = state.apply(pass).checkpoints().nextFor(id).isEmpty();
                     if (isLast && !Checkpoints.isSilent(checkpoint)) {
                         completed.addAll(finished.keySet());
@@ -171,7 +165,7 @@ final class MemberCheckpoints {
                     }
                     restartTimer(state);
                     if (!finished.isEmpty()) {
-                        // Some finished segments need another checkpoint.
+                        // The remaining finished segments require another checkpoint.
                         createAt = now();
                     }
                     reader.forget(checkpoint);
@@ -185,7 +179,7 @@ final class MemberCheckpoints {
         return offsets;
     }
 
-    /** Tells the controller of the last checkpoint, if nobody has. */
+    /** Publishes the last checkpoint to the controller, unless it is already published. */
     Future<Boolean> publish() {
         GroupState state = shared.current();
         if (state.config().settings().retention() != Retention.BY_CHECKPOINT
@@ -195,8 +189,8 @@ final class MemberCheckpoints {
         }
         Future<Void> told = Future.succeededFuture();
         for (var cut : Cuts.byStream(state.checkpoints().last()).values()) {
-            // A refusal is no reason to end: the group may be about to begin anew, or the stream was deleted. The next
-            // checkpoint is told again.
+            // A rejection is not fatal: the group may be resetting, or the stream may have been deleted. Publishing is
+            // attempted again at the next checkpoint.
             told = told.compose(before -> publication.tell(state.config(), cut))
                     .recover(cause -> cause instanceof ConflictException || cause instanceof NotFoundException
                             ? Future.succeededFuture()
@@ -206,7 +200,7 @@ final class MemberCheckpoints {
                 .map(true);
     }
 
-    /** Asks for a new one, unless one is under way. */
+    /** Initiates a checkpoint, unless one is in progress. */
     Future<Boolean> create() {
         String name = UUID.randomUUID().toString();
         return shared.update(state -> {
@@ -221,8 +215,8 @@ final class MemberCheckpoints {
                     if (state.checkpoints().names().contains(name)) {
                         restartTimer(state);
                     } else {
-                        // Tries again after the one that is under way: segments that were finished meanwhile need
-                        // another one.
+                        // Retry after the checkpoint in progress, since segments finished in the meantime need another
+                        // one.
                         createAt = now()
                                 + state.config().settings().refreshInterval().toNanos();
                     }

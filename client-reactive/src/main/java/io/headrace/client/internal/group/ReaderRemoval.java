@@ -14,14 +14,16 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * What is written when a reader leaves its group, or is declared gone. All clients measure the lag of a group by what
- * readers have told last, or from the last checkpoint. So what the reader had, but did not deal with, is told to be unread
- * again, and the last one to leave passes a checkpoint where the next one will begin.
+ * Builds the records for a reader that leaves its group or is marked offline. All clients compute a group's lag from
+ * the last reported positions or from the last checkpoint. The records therefore report the reader's unprocessed events
+ * as unread, and the last reader to leave takes a checkpoint at the resume position.
  */
 final class ReaderRemoval {
     private ReaderRemoval() {}
 
-    /** @param offsets where others go on in the reader's segments; without an offset, where the state says */
+    /**
+     * @param offsets the resume offsets for the reader's segments; missing entries default to the offsets in the state
+     */
     static List<GroupRecord> records(GroupState state, String reader, Map<String, Long> offsets) {
         SortedMap<String, Place> places = new TreeMap<>();
         state.segmentsOf(reader)

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Finds the segments that a group reads after a finished one. On the loop. */
+/** Resolves the segments that a group reads after a finished segment. Confined to the event loop. */
 final class Successors {
     private final Resources resources;
     private final Map<StreamName, SuccessorSearch> byStream = new HashMap<>();
@@ -25,10 +25,11 @@ final class Successors {
     }
 
     /**
-     * The successors by full name; none if the stream is sealed, or if the group ends in the segment. Successors that
-     * the group has already are left out: it may have begun where a reader had begun some of them, while others waited.
+     * Resolves a segment's successors, keyed by qualified name. The result is empty if the stream is sealed or the
+     * group's end cut falls within the segment. Successors already in the group are omitted, since the group may have
+     * started from a cut at which only some of them had been started.
      *
-     * @param state of the group that reads the segment, now or a moment ago
+     * @param state the group state, which may be slightly stale
      */
     Future<Map<String, FutureSegment>> of(String segment, GroupState state) {
         if (state.ends().getOrDefault(segment, Long.MAX_VALUE) != Long.MAX_VALUE) {
@@ -57,7 +58,7 @@ final class Successors {
         return new SuccessorSearch(segment -> resources.streams().successors(stream, segment));
     }
 
-    /** Ids of the segments that the group has or waits for. */
+    /** Returns the IDs of the group's assigned, unassigned and future segments. */
     private static Set<Long> known(GroupState state, StreamName stream) {
         Set<String> names = new HashSet<>(state.unassigned().keySet());
         state.assigned().values().forEach(offsets -> names.addAll(offsets.keySet()));

@@ -1,11 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Reader groups. All members agree on a {@link io.headrace.client.internal.group.GroupState}, which changes only by
- * {@link io.headrace.client.internal.group.GroupRecord}s. Both are pure values, the same as in the published client. A
- * {@link io.headrace.client.internal.group.GroupMember} decides what its reader does and when. It sees and changes the
- * state through its {@link io.headrace.client.internal.group.GroupMembership}, until that is over. A {@link
- * io.headrace.client.internal.group.GroupSubscription} serves the subscriber. All are on one loop, with its timers.
+ * The reader group implementation. All members share a {@link io.headrace.client.internal.group.GroupState}, which is
+ * modified only by {@link io.headrace.client.internal.group.GroupRecord}s. Both are immutable and match the Pravega
+ * client. A {@link io.headrace.client.internal.group.GroupMember} coordinates one reader, and accesses the state
+ * through its {@link io.headrace.client.internal.group.GroupMembership} until the membership ends. A
+ * {@link io.headrace.client.internal.group.GroupSubscription} delivers events to the subscriber. All of these run on
+ * one event loop and use its timers.
  */
 @NullMarked
 package io.headrace.client.internal.group;

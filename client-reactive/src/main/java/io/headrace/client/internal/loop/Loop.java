@@ -20,22 +20,24 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One event loop. Objects that are bound to it may be used only on it, which {@link #check} enforces. */
+/**
+ * A client event loop. Objects bound to a loop must be accessed only from its thread, as enforced by {@link #check}.
+ */
 public final class Loop {
-    /** A deadline that never comes. */
+    /** An effectively infinite timeout. */
     public static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE / 2);
 
     private static final Duration MAX_SHUTDOWN = Duration.ofSeconds(3);
 
     private final ContextInternal context;
 
-    /** Tasks to run when the loop ends, in the order of registration. */
+    /** Tasks to run when the loop closes, in registration order. */
     private final Set<Runnable> endings = new LinkedHashSet<>();
 
-    /** Tasks to finish before the loop ends. */
+    /** Asynchronous tasks to complete before the loop closes. */
     private final Set<Supplier<Future<Void>>> shutdownHooks = new LinkedHashSet<>();
 
-    /** Set when the loop has begun to end. */
+    /** Non-null once the loop has started closing. */
     private @Nullable Future<Void> ending;
 
     private volatile boolean ended;
@@ -45,8 +47,9 @@ public final class Loop {
     }
 
     /**
-     * Runs {@code task} in a later turn of this loop. False if the loop has ended: then it never runs, and whoever waits for it
-     * has to be told by the caller. May be called by any thread.
+     * Schedules {@code task} for a later turn of this loop. Thread-safe.
+     *
+     * @return false if the loop is closed, in which case the task never runs and the caller must notify any waiters
      */
     public boolean execute(Runnable task) {
         if (ended) {
@@ -56,13 +59,14 @@ public final class Loop {
             context.runOnContext(nothing -> task.run());
             return true;
         } catch (RejectedExecutionException e) {
-            return false; // its thread has ended since
+            return false; // the thread terminated after the check above
         }
     }
 
     /**
-     * Registers a task that fails pending work when the loop ends. Runs it at once if the loop has ended. The result
-     * cancels the registration.
+     * Registers a task that fails pending work when the loop closes. Runs it immediately if the loop is already closed.
+     *
+     * @return a handle that cancels the registration
      */
     public Cancellable whenEnding(Runnable task) {
         check();
@@ -70,14 +74,16 @@ public final class Loop {
             task.run();
             return () -> {};
         }
-        Runnable ending = () -> task.run();
-        endings.add(ending);
-        return () -> endings.remove(ending);
+        Runnable hook = () -> task.run();
+        endings.add(hook);
+        return () -> endings.remove(hook);
     }
 
     /**
-     * Registers a task to be finished before the loop ends, such as telling others. The loop waits for it only for a
-     * short time. The result cancels the registration.
+     * Registers an asynchronous task, such as leaving a reader group, to complete before the loop closes. The loop
+     * waits for it only briefly.
+     *
+     * @return a handle that cancels the registration
      */
     public Cancellable beforeEnding(Supplier<Future<Void>> task) {
         check();
@@ -86,7 +92,7 @@ public final class Loop {
         return () -> shutdownHooks.remove(hook);
     }
 
-    /** Runs the registered tasks. When this succeeds, the loop's thread may be stopped. */
+    /** Runs the registered hooks. Once the result succeeds, the loop's thread can be stopped. */
     Future<Void> end() {
         Promise<Void> done = Promise.promise();
         execute(() -> beginEnd().onComplete(over -> done.tryComplete()));
@@ -116,8 +122,8 @@ public final class Loop {
     }
 
     /**
-     * Calls code that may lead to code of the user and throw anything. Exceptions go to RxJava's handler for
-     * undeliverable errors, so that the caller can go on with other calls.
+     * Invokes a callback that may run user code. Any exception is routed to RxJava's undeliverable error handler, so
+     * that the caller can continue with other callbacks.
      */
     public static <T> void call(Consumer<? super T> code, T argument) {
         try {
@@ -127,49 +133,52 @@ public final class Loop {
         }
     }
 
-    /** Whether the loop has begun to end. Tasks that are given to {@link #beforeEnding} from now on do not run. */
+    /**
+     * Returns whether the loop has started closing. Tasks passed to {@link #beforeEnding} after that point are not run.
+     */
     boolean isEnding() {
         return ending != null;
     }
 
-    /** The error for calls on a loop that has ended. */
+    /** Creates the exception for calls on a closed loop. */
     public static ClosedException closed() {
-        return new ClosedException("the client was closed");
+        return new ClosedException("client is closed");
     }
 
     public boolean inLoop() {
         return context.nettyEventLoop().inEventLoop();
     }
 
-    /** Throws if the caller is not on this loop, which would be a mistake in this module. */
+    /** Throws if the caller is not on this loop, which indicates a bug in this module. */
     public void check() {
         if (!inLoop()) {
-            throw new IllegalStateException("to be called on its event loop, not by " + Thread.currentThread());
+            throw new IllegalStateException(
+                    "must be called on the owning event loop, but was called on " + Thread.currentThread());
         }
     }
 
-    /** Runs {@code task} on this loop after {@code delay}, which is at least a millisecond, unless it is cancelled before. */
+    /** Schedules {@code task} to run on this loop after {@code delay}. The minimum delay is one millisecond. */
     public Cancellable after(Duration delay, Runnable task) {
         check();
         long id = context.setTimer(Math.max(1, delay.toMillis()), fired -> task.run());
         return () -> context.owner().cancelTimer(id);
     }
 
-    /** The pauses of a client between attempts: from 10 ms to half a second. */
+    /** Creates the client's standard retry backoff, from 10 ms to 500 ms. */
     public static Backoff newBackoff() {
         return new Backoff(10, 500);
     }
 
     /**
-     * Makes a call, and repeats it after a pause while it fails temporarily, until the deadline or the end of this loop.
+     * Invokes {@code call} and retries transient failures with backoff until the deadline expires or the loop closes.
      *
-     * @param call is given the time that is left
+     * @param call receives the remaining time
      */
     public <T> Future<T> retry(Duration deadline, Function<Duration, Future<T>> call) {
         Promise<T> result = Promise.promise();
-        Cancellable ending = whenEnding(() -> result.tryFail(closed()));
+        Cancellable closeHook = whenEnding(() -> result.tryFail(closed()));
         attempt(call, System.nanoTime() + deadline.toNanos(), newBackoff(), result);
-        return result.future().onComplete(ended -> ending.cancel());
+        return result.future().onComplete(ignored -> closeHook.cancel());
     }
 
     private <T> void attempt(Function<Duration, Future<T>> call, long endNanos, Backoff backoff, Promise<T> result) {
@@ -184,29 +193,29 @@ public final class Loop {
         });
     }
 
-    /** Asks the question on this loop, for each subscription anew. */
+    /** Returns a {@link Single} that runs the operation on this loop for each subscription. */
     public <T> Single<T> single(Supplier<Future<T>> question) {
         return Single.create(answer -> ask(question, answer::onSuccess, answer::tryOnError));
     }
 
-    /** Does the same for a question without a result. */
+    /** Like {@link #single}, for an operation without a result. */
     public Completable completable(Supplier<Future<Void>> question) {
         return Completable.create(answer -> ask(question, done -> answer.onComplete(), answer::tryOnError));
     }
 
     private <T> void ask(Supplier<Future<T>> question, Consumer<? super T> onSuccess, Consumer<Throwable> onFailure) {
         boolean isAsked = execute(() -> {
-            Cancellable ending = whenEnding(() -> onFailure.accept(closed()));
+            Cancellable closeHook = whenEnding(() -> onFailure.accept(closed()));
             answerTo(question)
-                    .onComplete(answered -> ending.cancel())
-                    .onComplete(answer -> call(onSuccess, answer), cause -> call(onFailure, cause));
+                    .onComplete(ignored -> closeHook.cancel())
+                    .onComplete(result -> call(onSuccess, result), cause -> call(onFailure, cause));
         });
         if (!isAsked) {
             onFailure.accept(closed());
         }
     }
 
-    /** Asks the question, and turns an exception into a failed future: code of the user may throw anything. */
+    /** Invokes the operation, which may run user code, and converts any exception to a failed future. */
     private static <T> Future<T> answerTo(Supplier<Future<T>> question) {
         try {
             return question.get();
@@ -215,10 +224,10 @@ public final class Loop {
         }
     }
 
-    /** Something that may happen later. */
+    /** A handle to a scheduled task. */
     @FunctionalInterface
     public interface Cancellable {
-        /** Cancels it, unless it has happened. */
+        /** Cancels the task if it has not run yet. */
         void cancel();
     }
 }

@@ -7,11 +7,11 @@ import org.reactivestreams.Subscriber;
 import org.reactivestreams.Subscription;
 
 /**
- * A subscription that is served in turns of an event loop, as far as its subscriber has demand. The subscriber may
- * request and cancel on any thread. Everything else happens on the loop, including all signals.
+ * A subscription that emits items on demand, in event loop turns. The subscriber may request and cancel from any
+ * thread. All other work, including all signals, runs on the loop.
  */
 public abstract class LoopSubscription<T> implements Subscription {
-    /** Limits the length of a turn, however large the demand is. */
+    /** Limits the length of a turn regardless of demand. */
     private static final int MAX_PER_TURN = 1000;
 
     private final Loop loop;
@@ -27,27 +27,25 @@ public abstract class LoopSubscription<T> implements Subscription {
         this.subscriber = subscriber;
     }
 
-    /** Called once, unless the subscriber has cancelled before. */
+    /** Starts the subscription. Called once, unless the subscriber has already cancelled. */
     protected abstract void start();
 
-    /** Whether there is something to emit. */
+    /** Returns whether an item is available to emit. */
     protected abstract boolean hasNext();
 
-    /**
-     * Passes the next item to {@link #emit}, unless there turns out to be none. An exception fails the subscription.
-     */
+    /** Passes the next item, if any, to {@link #emit}. An exception fails the subscription. */
     protected abstract void emitNext();
 
     /**
-     * Called at the end of a turn, unless the subscriber has cancelled. Fetches more if there is demand,
-     * and completes the subscription if everything has been emitted.
+     * Fetches more data if there is demand, and completes the subscription once all items are emitted. Called at the
+     * end of each turn, unless the subscriber has cancelled.
      */
     protected abstract void fetchMore();
 
-    /** Releases all resources. Called when nothing more will be emitted, even if {@link #start} was never called. */
+    /** Releases all resources. Called on termination or cancellation, even if {@link #start} was never called. */
     protected abstract void end();
 
-    /** Begins to serve the subscriber. By any thread. */
+    /** Signals {@code onSubscribe} and schedules {@link #start}. May be called from any thread. */
     protected final void begin() {
         subscriber.onSubscribe(this);
         boolean isBegun = loop.execute(() -> {
@@ -65,7 +63,8 @@ public abstract class LoopSubscription<T> implements Subscription {
     @Override
     public final void request(long number) {
         if (number <= 0) {
-            loop.execute(() -> fail(new IllegalArgumentException("asked for " + number + " (rule 3.9)")));
+            loop.execute(() -> fail(new IllegalArgumentException(
+                    "request must be positive (Reactive Streams rule 3.9), got " + number)));
             return;
         }
         demand.getAndAccumulate(number, (a, b) -> a + b < 0 ? Long.MAX_VALUE : a + b);
@@ -84,20 +83,20 @@ public abstract class LoopSubscription<T> implements Subscription {
     }
 
     /**
-     * Whether a thread other than the loop's has cancelled. Then it is unknown which of the last items were processed:
-     * subscribers of RxJava begin to drop items shortly before they cancel here. A subscriber that cancels on the loop
-     * has processed all items that it got.
+     * Returns whether the subscription was cancelled from outside the loop. If so, the most recent items may not have
+     * been processed, because RxJava subscribers start dropping items shortly before they cancel upstream. A subscriber
+     * that cancels on the loop has processed every item it received.
      */
     protected final boolean isCancelledElsewhere() {
         return cancelledElsewhere;
     }
 
-    /** Whether nothing is emitted any more. */
+    /** Returns whether the subscription has terminated or been cancelled. */
     public final boolean isDone() {
         return done;
     }
 
-    /** The demand that is left: items requested and not emitted. */
+    /** Returns the outstanding demand. */
     public final long demand() {
         return demand.get();
     }
@@ -106,7 +105,7 @@ public abstract class LoopSubscription<T> implements Subscription {
         return !done && demand.get() > 0;
     }
 
-    /** Schedules a turn, unless the caller is in one. */
+    /** Schedules a turn, unless called from within one. */
     public final void wake() {
         if (!loop.inLoop() || !inTurn) {
             scheduleTurn();
@@ -142,13 +141,13 @@ public abstract class LoopSubscription<T> implements Subscription {
         }
     }
 
-    /** Emits an item that was requested. */
+    /** Emits an item and decrements the demand. */
     protected final void emit(T item) {
         demand.getAndUpdate(n -> n == Long.MAX_VALUE ? n : n - 1);
         subscriber.onNext(item);
     }
 
-    /** All was emitted. */
+    /** Releases resources and signals completion. */
     protected final void complete() {
         if (!done) {
             done = true;

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The event loops of a client: all the threads that it has. */
+/** A client's event loops, which are its only threads. */
 public final class Loops {
     private final Vertx vertx;
     private final List<Loop> all;
@@ -23,7 +23,7 @@ public final class Loops {
         this.all = all;
     }
 
-    /** Starts {@code number} loops; their threads do not keep a program from ending. */
+    /** Starts {@code number} event loops on daemon threads. */
     public static Loops start(int number) {
         Vertx vertx = Vertx.vertx(new VertxOptions()
                 .setEventLoopPoolSize(number)
@@ -32,7 +32,7 @@ public final class Loops {
                 .setUseDaemonThread(true)
                 .setFileSystemOptions(
                         new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
-        // The public interface makes contexts only for verticles, and asynchronously.
+        // The public Vert.x API creates contexts only asynchronously, and only for verticles.
         VertxInternal internal = (VertxInternal) vertx;
         return new Loops(
                 vertx,
@@ -50,14 +50,15 @@ public final class Loops {
     }
 
     /**
-     * Registers how to close a client of Vert.x when the loops have ended. Ending the threads would end its connections, too, but Vert.x
-     * would keep it until the garbage collector finds it, and with it all classes of a program that is being unloaded.
+     * Registers an action that closes a Vert.x client after the loops have closed. Stopping the threads would also
+     * close the connections, but Vert.x would retain the client until it is garbage collected, preventing the
+     * application's classes from being unloaded.
      */
     public void closeAtEnd(Supplier<Future<Void>> close) {
         clients.add(close);
     }
 
-    /** Fails what is under way, then ends the threads, and with them every connection. */
+    /** Fails pending operations, then stops the threads and closes all connections. */
     public Future<Void> end() {
         return Future.join(all.stream().map(Loop::end).toList())
                 .transform(told -> closeClients())

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The event loops of a client, and subscriptions that are served on them. Every stateful object of this module is bound
- * to one {@link io.headrace.client.internal.loop.Loop} and is used only on it. Nothing on a loop may ever block.
+ * The client's event loops and the base class for subscriptions that run on them. Every stateful object in this module
+ * is confined to one {@link io.headrace.client.internal.loop.Loop}. Code running on a loop must never block.
  */
 @NullMarked
 package io.headrace.client.internal.loop;

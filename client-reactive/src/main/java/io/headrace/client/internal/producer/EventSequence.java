@@ -13,9 +13,9 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The events of a producer by their numbers: which were accepted, and which of these are stored. On the loop. */
+/** Tracks a producer's accepted and stored events by sequence number. Confined to the event loop. */
 final class EventSequence {
-    /** An event that is not stored yet. */
+    /** An event that has not been stored yet. */
     static final class NumberedEvent implements PendingEvent.Outcome {
         final PendingEvent event;
         private final Promise<Void> stored = Promise.promise();
@@ -46,23 +46,23 @@ final class EventSequence {
         this.maxBytes = maxBytes;
     }
 
-    /** Begins behind the last event that was stored earlier. */
+    /** Initializes the sequence with the last previously stored number. */
     void beginAfter(long number) {
         stored = number;
         accepted = number;
     }
 
-    /** All events up to this number are stored. */
+    /** Returns the sequence number up to which all events are stored. */
     long stored() {
         return stored;
     }
 
-    /** Number of the last event that was accepted. */
+    /** Returns the last accepted sequence number. */
     long accepted() {
         return accepted;
     }
 
-    /** True when the event is stored, false if it was there before. */
+    /** Accepts an event. Once it is stored, completes with true for a new event or false for a duplicate. */
     Future<Boolean> accept(long number, NumberedEvent numbered) {
         if (number <= stored) {
             return Future.succeededFuture(false);
@@ -73,8 +73,7 @@ final class EventSequence {
         }
         if (number != accepted + 1) {
             return Future.failedFuture(new OutOfSequenceException(
-                    "sequence must be " + (accepted + 1) + ", one above the last one that came, not " + number,
-                    accepted));
+                    "expected sequence number " + (accepted + 1) + ", got " + number, accepted));
         }
         OverloadedException refusal = refusal(heldBytes, numbered);
         if (refusal != null) {
@@ -86,24 +85,28 @@ final class EventSequence {
         return numbered.stored.future().map(true);
     }
 
-    /** The error if the event would exceed the bound beside {@code held} bytes; null if it fits. */
+    /**
+     * Returns an exception if adding the event to {@code held} bytes would exceed the in-flight limit, otherwise null.
+     */
     @Nullable
     OverloadedException refusal(long held, NumberedEvent numbered) {
         return held == 0 || held + numbered.event.heldBytes() <= maxBytes
                 ? null
-                : new OverloadedException(held + " bytes are under way, at most " + maxBytes + " may be");
+                : new OverloadedException("in-flight limit of " + maxBytes + " bytes would be exceeded: " + held
+                        + " bytes already in flight");
     }
 
-    /** An event that was accepted and is not stored. */
+    /** Returns the pending event with the given sequence number. */
     PendingEvent get(long number) {
         NumberedEvent numbered = pending.get(number);
         if (numbered == null) {
-            throw new IllegalStateException("no event " + number + " between " + stored + " and " + accepted);
+            throw new IllegalStateException(
+                    "event " + number + " is not pending (last stored " + stored + ", last accepted " + accepted + ")");
         }
         return numbered.event;
     }
 
-    /** All events up to this number are stored. */
+    /** Marks all events up to {@code number} as stored. */
     void acknowledge(long number) {
         List<PendingEvent> told = new ArrayList<>();
         while (stored < number) {
@@ -121,21 +124,21 @@ final class EventSequence {
         return pending.isEmpty();
     }
 
-    /** Succeeds when all events that were accepted are stored. */
+    /** Returns a future that completes when all accepted events are stored. */
     Future<Void> drained() {
         return isDrained()
                 ? Future.succeededFuture()
                 : pending.lastEntry().getValue().stored.future();
     }
 
-    /** When the oldest event came that is not stored; now if there is none. */
+    /** Returns the time the oldest pending event was accepted, or the current time if no events are pending. */
     long oldestNanos() {
         return isDrained()
                 ? System.nanoTime()
                 : pending.firstEntry().getValue().event.acceptedNanos();
     }
 
-    /** Fails all events that are not stored. */
+    /** Fails all pending events. */
     void fail(HeadraceException cause) {
         List<NumberedEvent> lost = List.copyOf(pending.values());
         pending.clear();

@@ -17,17 +17,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the events of a producer exactly once and in the order of their numbers, even across segments. Begins by taking
- * the producer over, ends when it is closed or an event is lost, and rests while there are no events.
+ * Stores a producer's events exactly once and in sequence order, even across segments. The writer first claims the
+ * producer, suspends while idle, and terminates when it is closed or an event is lost.
  *
- * <p>A new writer fences the former one in two steps. First it raises the generation in the {@link ProducerEntry}. Then
- * it binds the producer to its own connections ({@link Takeover}): from then on the store refuses all others, and tells
- * what is stored. Every writer checks the generation each time after it has bound the producer, and only then appends
- * ({@link ProducerSender}). So if the former writer was bound first, the new one sees everything that it will ever have
- * stored. If not, the former one finds out that it was replaced.
+ * <p>A new writer fences the previous one in two steps. First it increments the generation in the
+ * {@link ProducerEntry}. Then it binds the producer to its own connections ({@link Takeover}), after which the segment
+ * store rejects other connections and reports the last stored sequence number. Every writer checks the generation after
+ * each bind and before appending ({@link ProducerSender}). If the previous writer bound first, the new one observes all
+ * events that it will ever store. Otherwise the previous writer detects that it has been fenced.
  *
- * <p>A store cannot tell two writers apart that share a connection, as those of one loop do. So there the new one ends the former one
- * itself; what that has sent arrives before anything of the new one. On the loop.
+ * <p>A segment store cannot distinguish writers that share a connection, as writers on the same loop do. In that case
+ * the new writer stops the previous one directly, and the previous writer's appends arrive first. Confined to the event
+ * loop.
  */
 public final class IdempotentProducer {
     private final Loop loop;
@@ -43,19 +44,19 @@ public final class IdempotentProducer {
 
     private @Nullable Future<Void> opening;
 
-    /** Bytes of all events that came before the writer was open. They are not looked at until then. */
+    /** The total size of events submitted before the writer opened. Their processing is deferred until then. */
     private long waitingBytes;
 
-    /** When the sender last looked for other segments. */
+    /** The time the sender last refreshed its segments. */
     private long refreshedNanos = System.nanoTime();
 
-    /** The latest check that the stream is still the one that has the stored events. */
+    /** The latest check that the stream has not been deleted or recreated. */
     private Future<Void> streamCheck = Future.succeededFuture();
 
-    /** Whether that check has not begun, because the one before it is under way. */
+    /** Whether the latest stream check is still waiting for the previous one to complete. */
     private boolean isCheckWaiting;
 
-    /** Set when nothing more is taken; what was taken before is still stored. */
+    /** Non-null once the writer stops accepting events. Previously accepted events are still stored. */
     private @Nullable Future<Void> closing;
 
     private @Nullable HeadraceException end;
@@ -75,26 +76,26 @@ public final class IdempotentProducer {
         this.replaced = () -> fail(entry.takenOver());
     }
 
-    /** The number of the last stored event, once all accepted events are stored. */
+    /** Completes with the last stored sequence number once all accepted events are stored. */
     public Future<Long> last() {
         return open().compose(opened -> events.drained())
                 .compose(drained -> checkStream().map(events.stored()));
     }
 
-    /** True when the event has become durable, false if it was stored before. */
+    /** Writes an event. Completes with true once it is durable, or with false if it is a duplicate. */
     public Future<Boolean> write(long sequence, @Nullable String key, byte[] payload) {
         if (sequence < 1 || sequence > NumberedWriter.MAX_SEQUENCE) {
             return Future.failedFuture(new IllegalArgumentException(
-                    "a sequence is 1 to " + NumberedWriter.MAX_SEQUENCE + ", not " + sequence));
+                    "sequence must be between 1 and " + NumberedWriter.MAX_SEQUENCE + ", got " + sequence));
         }
         if (payload.length > EventFrames.MAX_EVENT) {
             return Future.failedFuture(new IllegalArgumentException(
-                    "an event of " + payload.length + " bytes is too large for a numbered writer, at most 8 MiB"));
+                    "event size must be at most 8 MiB for a numbered writer, got " + payload.length + " bytes"));
         }
         if (closing != null) {
             return Future.failedFuture(Loop.closed());
         }
-        // Events without a key stay together, since those for different segments wait for each other.
+        // Route all keyless events to one segment, since writes to different segments are serialized.
         NumberedEvent event = new NumberedEvent(key == null ? producer : key, payload);
         Future<Void> opened = open();
         if (!opened.isComplete()) {
@@ -114,7 +115,7 @@ public final class IdempotentProducer {
         }
         long before = events.accepted();
         Future<Boolean> stored = events.accept(sequence, event);
-        // The refusal of a gap names the last number, so it is an answer from memory, too.
+        // A gap error includes the last sequence number, so it also depends on cached state.
         if (sequence <= events.stored() || sequence > before + 1) {
             return checkStream().compose(checked -> stored);
         }
@@ -127,13 +128,13 @@ public final class IdempotentProducer {
             }
             sender.send();
         }
-        // Its answer does not overtake those for duplicates that came before it.
+        // Keep this result from overtaking the results of earlier duplicates.
         return streamCheck.isComplete() ? stored : streamCheck.transform(checked -> stored);
     }
 
     /**
-     * Comes before each answer from memory, which would be wrong for a stream that was made anew. All who ask while a
-     * check is under way share the next one.
+     * Verifies the stream before returning a result from cached state, which would be wrong for a recreated stream. All
+     * callers that arrive during a check share the next one.
      */
     private Future<Void> checkStream() {
         if (!isCheckWaiting) {
@@ -148,7 +149,10 @@ public final class IdempotentProducer {
         return streamCheck;
     }
 
-    /** Closes the writer when all events are stored and the entry says so. Fails if the writer has; a repetition has the same result. */
+    /**
+     * Closes the writer once all events are stored and recorded in the producer entry. Fails if the writer has failed.
+     * Repeated calls return the same result.
+     */
     public Future<Void> close() {
         if (opening == null) {
             fail(Loop.closed());
@@ -179,8 +183,8 @@ public final class IdempotentProducer {
             ending = loop.whenEnding(() -> fail(Loop.closed()));
             Loop.Cancellable late = loop.after(
                     options.deadline(),
-                    () -> fail(new UnavailableException("the producer " + producer + " of " + stream
-                            + " could not be taken over within " + options.deadline())));
+                    () -> fail(new UnavailableException("timed out after " + options.deadline()
+                            + " while claiming producer " + producer + " on stream " + stream)));
             known = sender.persistently(entry::takeOver)
                     .compose(taken -> takeover.lastNumber())
                     .onSuccess(events::beginAfter)
@@ -192,12 +196,12 @@ public final class IdempotentProducer {
         return known;
     }
 
-    /** Fails all events that are not durable, and all that come later. */
+    /** Fails all pending and future events. */
     private void fail(HeadraceException cause) {
         if (end != null) {
             return;
         }
-        end = Errors.after(cause, "the writer of the producer " + producer);
+        end = Errors.after(cause, "writer for producer " + producer);
         ofLoop.remove(Map.entry(stream, producer), replaced);
         entry.end();
         takeover.end(cause);
@@ -211,7 +215,7 @@ public final class IdempotentProducer {
         events.fail(cause);
     }
 
-    /** Checks regularly whether events are late, or whether there are none any more. */
+    /** Schedules the periodic check for timed-out events and idleness. */
     private void armWatch() {
         if (watch == null) {
             long before = events.accepted();
@@ -225,7 +229,8 @@ public final class IdempotentProducer {
             return;
         }
         if (System.nanoTime() - events.oldestNanos() > options.deadline().toNanos()) {
-            fail(new UnavailableException("an event for " + stream + " was not durable after " + options.deadline()));
+            fail(new UnavailableException(
+                    "write to stream " + stream + " was not acknowledged within " + options.deadline()));
         } else {
             armWatch();
         }

@@ -17,29 +17,32 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
 /**
- * What a stream remembers of a producer. It is kept in two attributes of the stream's mark segment, which exists as
- * long as the stream and survives every scaling and truncation.
+ * A producer's durable state. It is stored in two attributes of the stream's mark segment, which lives as long as the
+ * stream and survives scaling and truncation:
  *
  * <ul>
- *   <li>A number up to which all events are stored. It may lag behind, and only grows.
- *   <li>The {@link Session}: who may write, and which segments to ask for events above that number.
+ *   <li>A sequence number up to which all events are stored. It may lag, and never decreases.
+ *   <li>The {@link Session}, which identifies the active writer and the segments that may hold later events.
  * </ul>
  *
- * <p>All changes are made by compare-and-set. If the answer is lost, the change is repeated, and fails because of its
- * own first attempt. So the value is read before a failure is believed. On the loop.
+ * <p>All updates use compare-and-set. If a response is lost, the retry fails because the first attempt already changed
+ * the value, so the value is re-read before a failure is reported. Confined to the event loop.
  */
 final class ProducerEntry {
     private static final long ABSENT = Long.MIN_VALUE;
 
-    /** Attempts to take over; each fails only because another writer has taken over at the same time. */
+    /**
+     * The maximum number of attempts to claim the producer. An attempt fails only if another writer claims it
+     * concurrently.
+     */
     private static final int MAX_ATTEMPTS = 20;
 
     /**
-     * Who may write events of a producer.
+     * Identifies a producer's active writer.
      *
-     * @param generation grows each time that somebody takes over, below 2^30
-     * @param isOpen whether events above the number may be stored
-     * @param epoch the stream's epoch whose segments may have such events
+     * @param generation incremented each time a writer claims the producer; less than 2^30
+     * @param isOpen whether events after the recorded sequence number may exist
+     * @param epoch the stream epoch whose segments may hold such events
      */
     record Session(int generation, boolean isOpen, int epoch) {
         private static final int GENERATION_SHIFT = 33;
@@ -52,14 +55,14 @@ final class ProducerEntry {
                     : new Session((int) (value >>> GENERATION_SHIFT), ((value >>> OPEN_SHIFT) & 1) == 1, (int) value);
         }
 
-        /** {@code 30 bits generation | 1 bit open | 32 bits epoch}. */
+        /** Encodes the session as {@code 30 bits generation | 1 bit open | 32 bits epoch}. */
         long toValue() {
             return ((long) generation << GENERATION_SHIFT)
                     | (isOpen ? 1L << OPEN_SHIFT : 0)
                     | Integer.toUnsignedLong(epoch);
         }
 
-        Session takenOver() {
+        Session nextGeneration() {
             return new Session(generation == MAX_GENERATION ? 1 : generation + 1, isOpen, epoch);
         }
 
@@ -78,7 +81,7 @@ final class ProducerEntry {
     private final UUID numberId;
     private final UUID sessionId;
 
-    // Known after taking over.
+    // Initialized when the producer is claimed.
     private String segment = "";
     private Session session = Session.of(ABSENT);
     private long number;
@@ -94,24 +97,26 @@ final class ProducerEntry {
     }
 
     /**
-     * The producer's writer id in a segment. Each segment has another one, since a connection sends the appends of one
-     * writer to one segment.
+     * Returns the producer's writer ID for a segment. Each segment needs a distinct ID, because a connection routes all
+     * appends of one writer to one segment.
      */
     UUID writerId(String inSegment) {
         return id("writer in " + inSegment, producer);
     }
 
-    /** The last number that a segment has of the producer, even if it is sealed; {@link TruncatedException} if it is gone. */
+    /**
+     * Fetches the producer's last sequence number in a segment, which may be sealed. Fails with
+     * {@link TruncatedException} if the segment was deleted.
+     */
     Future<Long> numberIn(long segmentId) {
         String name = Segments.nameOf(stream, segmentId);
         return Segments.attribute(resources, name, writerId(name))
                 .recover(cause -> Future.failedFuture(
                         cause instanceof NotFoundException
                                 ? new TruncatedException(
-                                        "what was stored behind the event " + number
-                                                + " is not known any more: the segment "
-                                                + SegmentName.numberOf(segmentId) + " of " + stream
-                                                + " was deleted meanwhile",
+                                        "cannot determine which events after sequence number " + number
+                                                + " were stored: segment " + SegmentName.numberOf(segmentId)
+                                                + " of stream " + stream + " has been deleted",
                                         -1)
                                 : cause));
     }
@@ -121,7 +126,7 @@ final class ProducerEntry {
                 ("headrace " + kind + " of producer " + producer).getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The session as it was last written or read. */
+    /** Returns the most recently written or read session. */
     Session session() {
         return session;
     }
@@ -130,7 +135,7 @@ final class ProducerEntry {
         return number;
     }
 
-    /** Fences all other writers by raising the generation. The rest of the session stays as it was. */
+    /** Fences all other writers by incrementing the generation. Other session fields are unchanged. */
     Future<Void> takeOver() {
         StreamName marks = new StreamName(stream.scope(), Names.markStream(stream.name()));
         return resources
@@ -138,11 +143,11 @@ final class ProducerEntry {
                 .currentSegments(marks)
                 .recover(cause -> Future.failedFuture(
                         cause instanceof NotFoundException
-                                ? new NotFoundException("there is no stream " + stream, cause)
+                                ? new NotFoundException("stream " + stream + " does not exist", cause)
                                 : cause))
                 .compose(current -> {
                     if (current.isEmpty()) {
-                        return Future.failedFuture(new NotFoundException("the stream " + stream + " is being deleted"));
+                        return Future.failedFuture(new NotFoundException("stream " + stream + " is being deleted"));
                     }
                     StreamSegment marked = current.get(0);
                     segment = Segments.nameOf(marks, marked.id());
@@ -151,7 +156,7 @@ final class ProducerEntry {
                 .compose(taken -> readNumber());
     }
 
-    /** A take-over that is under way goes no further: it would fence the writer that has come since. */
+    /** Cancels a claim in progress, which would otherwise fence a newer writer. */
     void end() {
         isEnded = true;
     }
@@ -161,8 +166,8 @@ final class ProducerEntry {
             if (isEnded) {
                 return Future.failedFuture(Loop.closed());
             }
-            Session next = Session.of(found).takenOver();
-            // Only a positive answer counts: an equal value could be another writer's.
+            Session next = Session.of(found).nextGeneration();
+            // Require an explicit success, since another writer could have written the same value.
             return update(sessionId, next.toValue(), found).compose(done -> {
                 if (done) {
                     session = next;
@@ -170,15 +175,15 @@ final class ProducerEntry {
                 }
                 return attempts > 1
                         ? bump(attempts - 1)
-                        : Future.failedFuture(
-                                new UnavailableException("many writers take over the producer " + producer));
+                        : Future.failedFuture(new UnavailableException(
+                                "failed to claim producer " + producer + ": too many concurrent writers"));
             });
         });
     }
 
     /**
-     * Fails with {@link ConflictException} if another writer has taken over. This is a write that changes nothing,
-     * because a store that was replaced without knowing it can still answer reads, but cannot write.
+     * Fails with {@link ConflictException} if this writer has been fenced. Uses a no-op write, because a stale segment
+     * store can still serve reads but cannot write.
      */
     Future<Void> check() {
         return update(sessionId, session.toValue(), session.toValue())
@@ -186,15 +191,16 @@ final class ProducerEntry {
     }
 
     /**
-     * Fails with {@link NotFoundException} if the stream was deleted, even if there is another one of its name: that has
-     * another mark segment. A write like {@link #check}, but whatever the session is, so it may run beside a change of it.
+     * Fails with {@link NotFoundException} if the stream was deleted. This also detects a recreated stream, which has a
+     * different mark segment. Uses a no-op write like {@link #check}, but ignores the session value and can therefore
+     * run concurrently with a session update.
      */
     Future<Void> checkStream() {
         return update(sessionId, session.toValue(), session.toValue())
                 .recover(cause -> Future.failedFuture(
                         cause instanceof NotFoundException
                                 ? new NotFoundException(
-                                        "the stream " + stream + " was deleted, and possibly created again", cause)
+                                        "stream " + stream + " was deleted and may have been recreated", cause)
                                 : cause))
                 .mapEmpty();
     }
@@ -209,7 +215,7 @@ final class ProducerEntry {
         }));
     }
 
-    /** Remembers that all events up to a number are stored. */
+    /** Records that all events up to the given sequence number are stored. */
     Future<Void> note(long stored) {
         if (stored <= number) {
             return Future.succeededFuture();
@@ -220,12 +226,12 @@ final class ProducerEntry {
                 number = stored;
                 return Future.succeededFuture();
             }
-            // A former writer may have noted a smaller number, which was true, too.
+            // A previous writer may have recorded a lower, equally valid number.
             return readNumber().compose(read -> note(stored));
         });
     }
 
-    /** Remembers a session of the same generation. */
+    /** Stores a new session with the same generation. */
     Future<Void> enter(Session next) {
         if (next.equals(session)) {
             return Future.succeededFuture();
@@ -241,15 +247,15 @@ final class ProducerEntry {
     }
 
     /**
-     * Remembers that all events up to a number are stored, and that there are no others. Then nobody has to ask the
-     * segments, which may be deleted.
+     * Records that all events up to the given sequence number are stored and no later events exist. The next writer
+     * then does not need to query the segments, which may have been deleted.
      */
     Future<Void> close(long stored) {
         return note(stored).compose(noted -> enter(session.closed()));
     }
 
     ConflictException takenOver() {
-        return new ConflictException("another writer has taken over the producer " + producer + " of " + stream);
+        return new ConflictException("producer " + producer + " on stream " + stream + " was fenced by another writer");
     }
 
     private Future<Long> read(UUID attribute) {

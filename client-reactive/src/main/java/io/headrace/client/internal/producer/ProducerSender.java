@@ -23,31 +23,31 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the events of a producer to the segments that have their keys. An event goes to another segment than the one
- * before only when all earlier events are stored. So the stored events never have a gap, and the last one has the largest
- * number that any segment has of the producer.
+ * Routes a producer's events to segments by key. The sender switches to a different segment only when all earlier
+ * events are stored. The stored sequence therefore has no gaps, and ends with the producer's highest sequence number in
+ * any segment.
  *
- * <p>Before events go to segments of another epoch, that epoch and the number so far are noted in the {@link
- * ProducerEntry}. So it does not matter what becomes of older segments.
+ * <p>Before writing to a new epoch, the sender records that epoch and the current sequence number in the
+ * {@link ProducerEntry}, so recovery does not depend on older segments.
  *
  * <pre>
- *  OUTDATED ──all that was sent is stored──► CHANGING ──► SENDING ──the stream was scaled──► OUTDATED
- *  SENDING, OUTDATED ──a segment is sealed──► CHANGING ──► SENDING
- *  SENDING, OUTDATED ──rest──► CHANGING ──► OUTDATED
- *  any ──end──► ENDED
+ *  OUTDATED ──all sent events stored──► CHANGING ──► SENDING ──stream scaled──► OUTDATED
+ *  SENDING, OUTDATED ──segment sealed──► CHANGING ──► SENDING
+ *  SENDING, OUTDATED ──suspend──► CHANGING ──► OUTDATED
+ *  any ──close──► CLOSED
  * </pre>
  *
- * <p>On the loop.
+ * <p>Confined to the event loop.
  */
 final class ProducerSender implements SegmentWriter.Owner {
     private enum State {
-        /** The stream may have other segments, so no more events are sent to the known ones. */
+        /** The cached segments may be stale, so sending is paused. */
         OUTDATED,
-        /** The entry is being changed, and nothing is sent. */
+        /** Sending is paused while the producer entry is updated. */
         CHANGING,
-        /** Events are sent. */
+        /** Events are being sent. */
         SENDING,
-        /** Nothing is sent any more. */
+        /** The sender has stopped permanently. */
         ENDED
     }
 
@@ -60,10 +60,10 @@ final class ProducerSender implements SegmentWriter.Owner {
     private State state = State.OUTDATED;
     private KeyRoutes<SegmentWriter> space = new KeyRoutes<>();
 
-    /** The segment to which all events under way were sent. */
+    /** The writer for the segment that received all in-flight events. */
     private @Nullable SegmentWriter current;
 
-    /** Number of the last event that was sent. */
+    /** The last sent sequence number. */
     private long sent;
 
     ProducerSender(
@@ -79,7 +79,7 @@ final class ProducerSender implements SegmentWriter.Owner {
         this.whenFailed = whenFailed;
     }
 
-    /** Sends what was accepted, as far as possible now. */
+    /** Sends as many accepted events as currently possible. */
     void send() {
         if (state == State.OUTDATED && sent <= events.stored() && events.stored() < events.accepted()) {
             disconnect();
@@ -104,8 +104,9 @@ final class ProducerSender implements SegmentWriter.Owner {
     }
 
     /**
-     * Looks for a scaling, even if none of the replaced segments was written to. They may be deleted, and while the
-     * entry has their epoch, a successor could not find out what is stored.
+     * Checks whether the stream has scaled, even if this producer never wrote to the replaced segments. If those
+     * segments were deleted while the entry still referenced their epoch, the next writer could not recover the last
+     * sequence number.
      */
     void refresh() {
         resources.streams().currentSegments(stream).onSuccess(segments -> {
@@ -119,8 +120,8 @@ final class ProducerSender implements SegmentWriter.Owner {
     }
 
     /**
-     * Notes that everything is stored, since the program may end without closing the writer, and releases the connections
-     * until there are more events. False if something else is being noted.
+     * Records that all events are stored, since the application may exit without closing the writer, and releases the
+     * connections until the next event. Returns false if another entry update is in progress.
      */
     boolean rest() {
         if (state == State.CHANGING) {
@@ -131,7 +132,7 @@ final class ProducerSender implements SegmentWriter.Owner {
         return true;
     }
 
-    /** Sends nothing more and listens to nothing more. */
+    /** Stops sending and ignores further responses. */
     void end() {
         state = State.ENDED;
         disconnect();
@@ -143,7 +144,7 @@ final class ProducerSender implements SegmentWriter.Owner {
         current = null;
     }
 
-    /** Sends nothing until this is done. */
+    /** Pauses sending until {@code what} completes, then enters state {@code next}. */
     private void change(Future<Void> what, State next) {
         state = State.CHANGING;
         what.onComplete(
@@ -156,22 +157,22 @@ final class ProducerSender implements SegmentWriter.Owner {
                 cause -> whenFailed.accept(Errors.of(cause)));
     }
 
-    /** Repeats a call that fails temporarily, until the writer ends. It does so when an event takes too long. */
+    /** Retries transient failures until the writer terminates, which happens when an event times out. */
     <T> Future<T> persistently(Supplier<Future<T>> call) {
-        // Another writer may have taken over when this one ends: from then on the entry may not be changed.
+        // A closed writer must not modify the entry, since another writer may have claimed the producer.
         return resources
                 .loop()
                 .retry(Loop.FOREVER, left -> state == State.ENDED ? Future.failedFuture(Loop.closed()) : call.get());
     }
 
-    /** Switches to the segments that take data now. Fails if the controller still counts {@code former} among them. */
+    /** Switches to the stream's current segments. Fails if the controller still lists {@code former} as current. */
     private Future<Void> enter(@Nullable SegmentWriter former) {
         return resources.streams().currentSegments(stream).compose(segments -> {
             if (segments.isEmpty()) {
-                return Future.failedFuture(new SealedException("the stream " + stream + " is sealed"));
+                return Future.failedFuture(new SealedException("stream " + stream + " is sealed"));
             }
             if (former != null && segments.stream().anyMatch(segment -> segment.id() == former.segmentId())) {
-                return Future.failedFuture(new UnavailableException("the stream " + stream + " is being scaled"));
+                return Future.failedFuture(new UnavailableException("stream " + stream + " is being scaled"));
             }
             int epoch = segments.stream()
                     .mapToInt(segment -> SegmentName.epochOf(segment.id()))
@@ -192,10 +193,7 @@ final class ProducerSender implements SegmentWriter.Owner {
         return new SegmentWriter(resources, segmentId, name, entry.writerId(name), this);
     }
 
-    /**
-     * Leaves a segment that is sealed or deleted. Events that it has not stored go to the segments that have their keys
-     * now.
-     */
+    /** Handles a sealed or deleted segment by rerouting its unstored events to the segments that now own their keys. */
     private Future<Void> leave(SegmentWriter writer) {
         return persistently(() -> entry.numberIn(writer.segmentId()))
                 .recover(cause -> cause instanceof TruncatedException && !writer.isInDoubt()
@@ -207,7 +205,10 @@ final class ProducerSender implements SegmentWriter.Owner {
                 }));
     }
 
-    /** Whoever has taken over may have been bound to the segment before. Then this writer must not append any more. */
+    /**
+     * Verifies that this writer has not been fenced. A newer writer may have bound to the segment first, in which case
+     * this writer must not append.
+     */
     @Override
     public Future<Void> onSetUp(long lastNumber) {
         return entry.check()

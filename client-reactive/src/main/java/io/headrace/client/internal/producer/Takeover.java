@@ -21,14 +21,14 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 
-/** Finds the last event that a stream has of a producer, and fences former writers on the way. On the loop. */
+/** Fences a producer's previous writers and recovers its last stored sequence number. Confined to the event loop. */
 final class Takeover {
     private final Resources resources;
     private final StreamName stream;
     private final ProducerEntry entry;
     private final List<Binding> bindings = new ArrayList<>();
 
-    /** @param entry in which the producer is taken over already */
+    /** @param entry the producer entry, which must be claimed before {@link #lastNumber} is called */
     Takeover(Resources resources, StreamName stream, ProducerEntry entry) {
         this.resources = resources;
         this.stream = stream;
@@ -36,8 +36,8 @@ final class Takeover {
     }
 
     /**
-     * The number of the last stored event. Fails if another writer has taken over meanwhile, which may have bound the
-     * segments before this one did.
+     * Recovers the last stored sequence number. Fails if another writer has since claimed the producer, because that
+     * writer may have bound the segments first.
      */
     Future<Long> lastNumber() {
         Session session = entry.session();
@@ -48,8 +48,8 @@ final class Takeover {
     }
 
     /**
-     * Ids of the segments of an epoch. The controller's answer is meant for transactions: its ids contain that epoch
-     * instead of the one in which a segment was made.
+     * Fetches the segment IDs of an epoch. The controller's response is intended for transactions: its IDs contain the
+     * requested epoch rather than each segment's creation epoch.
      */
     private Future<List<Long>> segmentsOf(int epoch) {
         StreamMetadataCalls streams = resources.streams();
@@ -61,8 +61,8 @@ final class Takeover {
     }
 
     /**
-     * The real id of a segment: the newest one with the same number that is not of a later epoch. Returns {@code told}
-     * if there is none.
+     * Returns a segment's actual ID: the newest ID with the same segment number and no later epoch. Falls back to
+     * {@code told} if no ID matches.
      */
     private static long originalId(long told, List<Long> all) {
         return all.stream()
@@ -77,12 +77,12 @@ final class Takeover {
                 .map(all -> all.<Long>list().stream().reduce(SegmentAppender.NO_NUMBER, Math::max));
     }
 
-    /** Fails what is under way. */
+    /** Fails all pending bindings. */
     void end(HeadraceException cause) {
         bindings.forEach(binding -> binding.onFailed(cause));
     }
 
-    /** Binds the producer in one segment, so that the store refuses former bindings. Appends nothing. */
+    /** Binds the producer to one segment without appending, so that the segment store rejects previous bindings. */
     private final class Binding implements SegmentAppender.Handler<SegmentAppender.Append> {
         private final long id;
         private final String segment;
@@ -95,7 +95,7 @@ final class Takeover {
             this.appender = new SegmentAppender<>(resources, segment, entry.writerId(segment), this);
         }
 
-        /** Succeeds with the last number that the segment has. */
+        /** Binds the producer and completes with its last sequence number in the segment. */
         Future<Long> begin() {
             appender.ready();
             return last.future().onComplete(ended -> appender.stop());
@@ -107,8 +107,8 @@ final class Takeover {
         }
 
         /**
-         * Confirms the number by a write: a store that was replaced without knowing it could tell an old number, but
-         * cannot write. Asks the same store, since at another one somebody else could still be bound.
+         * Confirms the sequence number with a write, because a stale segment store could report an old number but
+         * cannot write. Uses the same store, since another writer could still be bound on a different one.
          */
         @Override
         public Future<Void> onSetUp(StoreConnection connection, long number) {
@@ -128,7 +128,8 @@ final class Takeover {
                         } else if (reply instanceof SegmentIsSealed) {
                             readNumber();
                         } else {
-                            return Future.failedFuture(new UnavailableException("the store answered " + reply));
+                            return Future.failedFuture(
+                                    new UnavailableException("unexpected response from segment store: " + reply));
                         }
                         return Future.succeededFuture();
                     });
@@ -140,7 +141,7 @@ final class Takeover {
 
         @Override
         public void onDurable(SegmentAppender.Append append) {
-            throw new IllegalStateException("nothing was appended to " + segment);
+            throw new IllegalStateException("unexpected append acknowledgement from segment " + segment);
         }
 
         @Override

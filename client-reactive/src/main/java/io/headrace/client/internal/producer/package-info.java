@@ -1,9 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Idempotent writing: numbered events are stored once, whoever writes them again. A {@link
- * io.headrace.client.internal.producer.IdempotentProducer} and what belongs to it are on one loop. Nothing here may send an
- * event before it is certain which one was stored last, or while an event before it may still be lost.
+ * Idempotent writes: each sequence number is stored once, even if another writer resends it. An
+ * {@link io.headrace.client.internal.producer.IdempotentProducer} and its components are confined to one event loop. An
+ * event must not be sent until the last stored sequence number is known, or while it could be stored without an earlier
+ * event.
  */
 @NullMarked
 package io.headrace.client.internal.producer;

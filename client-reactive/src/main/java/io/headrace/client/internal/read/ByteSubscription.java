@@ -16,8 +16,8 @@ import org.reactivestreams.Subscriber;
 import org.reactivestreams.Subscription;
 
 /**
- * One subscription to a byte stream. The subscriber may request and cancel on any thread; everything else happens on
- * the loop. The store is asked for one buffer at a time, and only if there is demand, so nothing is buffered here.
+ * A subscription to a byte stream. The subscriber may request and cancel from any thread; all other work runs on the
+ * event loop. Buffers are fetched one at a time and only on demand, so no data is queued.
  */
 public final class ByteSubscription implements Subscription, SegmentFetcher.Sink {
     private final Loop loop;
@@ -42,7 +42,7 @@ public final class ByteSubscription implements Subscription, SegmentFetcher.Sink
         this.subscriber = subscriber;
     }
 
-    /** Begins to read for a subscriber. */
+    /** Creates and starts a subscription for {@code subscriber}. */
     public static void begin(
             Resources resources,
             StreamName stream,
@@ -75,7 +75,8 @@ public final class ByteSubscription implements Subscription, SegmentFetcher.Sink
     @Override
     public void request(long buffers) {
         if (buffers <= 0) {
-            loop.execute(() -> end(new IllegalArgumentException("asked for " + buffers + " buffers (rule 3.9)")));
+            loop.execute(() -> end(new IllegalArgumentException(
+                    "request must be positive (Reactive Streams rule 3.9), got " + buffers)));
             return;
         }
         demand.getAndAccumulate(buffers, (a, b) -> a + b < 0 ? Long.MAX_VALUE : a + b);
@@ -106,12 +107,12 @@ public final class ByteSubscription implements Subscription, SegmentFetcher.Sink
         SegmentFetcher open = fetcher;
         boolean isLast = open == null || open.offset() >= to;
         if (!isLast) {
-            fetchMore(); // the store works while the subscriber does
+            fetchMore(); // overlap the next fetch with the subscriber's processing
         }
         try {
             subscriber.onNext(bytes.nioBuffer());
         } catch (Throwable e) {
-            // Must not reach the connection, which others use, too.
+            // The exception must not propagate to the shared connection.
             end(e);
         }
         if (isLast) {
@@ -130,7 +131,7 @@ public final class ByteSubscription implements Subscription, SegmentFetcher.Sink
 
     @Override
     public void onTruncated(long startOffset) {
-        end(new TruncatedException("the bytes were deleted before they were read", startOffset));
+        end(new TruncatedException("data was deleted before it was read", startOffset));
     }
 
     @Override

@@ -11,8 +11,8 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds events in the bytes of a segment. An event that came as a whole is a slice of what was read; one that came in
- * pieces is put together in memory that grows with what has arrived, whatever length it claims. Not thread-safe.
+ * Splits segment bytes into events. An event received in one buffer is returned as a slice. A fragmented event is
+ * reassembled in a buffer that grows with the received data, regardless of its declared length. Not thread-safe.
  */
 public final class EventFrameBuffer {
     private static final int FIRST_BYTES = 1024;
@@ -20,7 +20,7 @@ public final class EventFrameBuffer {
     private final int maxEventBytes;
     private final Deque<ByteBuf> pieces = new ArrayDeque<>();
 
-    /** The start of an event that goes on in the pieces; null if they begin with an event. */
+    /** The partially assembled event, or null if the next piece starts at an event boundary. */
     private @Nullable ByteBuf begun;
 
     private long heldBytes;
@@ -29,12 +29,12 @@ public final class EventFrameBuffer {
         this.maxEventBytes = maxEventBytes;
     }
 
-    /** Bytes that were not taken yet. */
+    /** Returns the number of unconsumed bytes. */
     public long heldBytes() {
         return heldBytes;
     }
 
-    /** Size of the incomplete event, without its header; 0 if there is none, or if its header is incomplete, too. */
+    /** Returns the declared payload size of the partial event, or 0 if no complete header is buffered. */
     public int begunBytes() {
         ByteBuf start = begun;
         return start == null || start.readableBytes() < EventFrames.HEADER_BYTES ? 0 : length(start);
@@ -45,7 +45,7 @@ public final class EventFrameBuffer {
         heldBytes += bytes.readableBytes();
     }
 
-    /** Drops all bytes, because the next ones do not follow them. */
+    /** Discards all buffered bytes. Called when subsequent data is not contiguous. */
     public void clear() {
         pieces.clear();
         begun = null;
@@ -53,9 +53,9 @@ public final class EventFrameBuffer {
     }
 
     /**
-     * The payload of the next event; null if it is not complete.
+     * Returns the next event's payload, or null if it is incomplete.
      *
-     * @throws ProtocolException if the bytes are not an event, or the event is too large
+     * @throws ProtocolException if the event is malformed or too large
      */
     public @Nullable ByteBuf next() {
         for (ByteBuf piece = pieces.peek(); piece != null; piece = pieces.peek()) {
@@ -84,11 +84,14 @@ public final class EventFrameBuffer {
         try {
             return EventFrames.read(from, maxEventBytes);
         } catch (WireFormatException e) {
-            throw new ProtocolException("what was read is no event: " + e.getMessage(), e);
+            throw new ProtocolException("invalid event frame: " + e.getMessage(), e);
         }
     }
 
-    /** Moves as much of a piece as the event needs. Memory doubles: it is never much more than what has arrived. */
+    /**
+     * Copies bytes from {@code piece}, up to the end of the event. The capacity grows by doubling, so it stays
+     * proportional to the received data.
+     */
     private static void take(ByteBuf start, ByteBuf piece) {
         int missing = missing(start);
         int bytes = Math.min(missing, piece.readableBytes());
@@ -99,7 +102,7 @@ public final class EventFrameBuffer {
         start.writeBytes(piece, bytes);
     }
 
-    /** How many bytes the event needs, or its header if that is not complete. */
+    /** Returns the number of bytes needed to complete the event, or its header if that is incomplete. */
     private static int missing(ByteBuf start) {
         int there = start.readableBytes();
         int needed =

@@ -7,17 +7,17 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Events that are larger than a lane's share of the read-ahead, one for each lane at most. They are reserved in a budget: else each of
- * thousands of lanes would hold most of such an event. On the loop.
+ * Reserves budget for events that exceed a lane's read-ahead share, at most one per lane. Without reservations,
+ * thousands of lanes could each buffer most of a large event. Confined to the event loop.
  *
- * @param <L> a lane
+ * @param <L> the lane type
  */
 final class EventReservations<L> {
     private final ByteBudget budget;
     private final Consumer<L> whenGranted;
     private final Map<L, Reservation> reservations = new HashMap<>();
 
-    /** @param whenGranted is told that a lane may fetch more of its event; it must not call back */
+    /** @param whenGranted called when a lane may fetch more of its event; must not call back into this object */
     EventReservations(int budgetBytes, Consumer<L> whenGranted) {
         this.budget = new ByteBudget(budgetBytes);
         this.whenGranted = whenGranted;
@@ -40,7 +40,7 @@ final class EventReservations<L> {
         }
     }
 
-    /** A lane needs more of an event that has so many bytes. */
+    /** Requests a reservation for a lane's partial event, whose full size is {@code bytes}. */
     void reserve(L lane, int bytes) {
         Reservation known = reservations.get(lane);
         if (known == null) {
@@ -57,7 +57,7 @@ final class EventReservations<L> {
         return known != null && known.isGranted;
     }
 
-    /** A lane has emitted its event, or will not for the time being. */
+    /** Releases or cancels a lane's reservation once its event is emitted or the lane stops reading. */
     void release(L lane) {
         Reservation known = reservations.remove(lane);
         if (known == null) {

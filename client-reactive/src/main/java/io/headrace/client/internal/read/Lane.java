@@ -13,7 +13,9 @@ import io.netty.buffer.ByteBuf;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One segment of {@link Lanes}: the data that was fetched, and how far it was emitted. On the loop. */
+/**
+ * The read state of one segment in a {@link Lanes}: its buffered data and emitted offset. Confined to the event loop.
+ */
 public final class Lane<T> implements SegmentFetcher.Sink {
     private final Lanes<T> lanes;
     private final Place begin;
@@ -22,7 +24,7 @@ public final class Lane<T> implements SegmentFetcher.Sink {
 
     private final EventFrameBuffer frames;
 
-    /** Offset of the next event; {@link Place#FINISHED} after the end of the segment. */
+    /** The offset of the next event, or {@link Place#FINISHED} at the end of the segment. */
     private long offset;
 
     private SegmentFetcher fetcher;
@@ -32,13 +34,10 @@ public final class Lane<T> implements SegmentFetcher.Sink {
     private boolean isReady;
     private boolean isPaused;
 
-    /**
-     * Set if the data to be read next has been deleted. Takes effect when everything that was read before has been
-     * emitted.
-     */
+    /** Set if the next data to fetch has been deleted. Handled after all buffered events have been emitted. */
     private @Nullable TruncatedException truncated;
 
-    /** Set if the data to be read next is damaged. Takes effect like {@link #truncated}. */
+    /** Set if the next data to fetch is in a damaged range. Deferred like {@link #truncated}. */
     private @Nullable DamagedDataException damaged;
 
     Lane(Lanes<T> lanes, String segment, Place begin, long endOffset, Consumer<Lane<T>> whenFinished) {
@@ -55,7 +54,7 @@ public final class Lane<T> implements SegmentFetcher.Sink {
         return fetcher.segment();
     }
 
-    /** Offset of the next event; {@link Place#FINISHED} after the end of the segment. */
+    /** Returns the offset of the next event, or {@link Place#FINISHED} at the end of the segment. */
     public long offset() {
         return offset;
     }
@@ -64,12 +63,12 @@ public final class Lane<T> implements SegmentFetcher.Sink {
         return new Place(offset, begin.range());
     }
 
-    /** The first offset that was not fetched: of a finished lane, where it has ended. */
+    /** Returns the next offset to fetch. For a finished lane, this is the end offset. */
     long fetchedTo() {
         return fetcher.offset();
     }
 
-    /** Begins, or finds that there is nothing to read. */
+    /** Starts reading, or finishes immediately if the range is empty. */
     void begin() {
         if (offset < 0 || offset >= endOffset) {
             finish();
@@ -78,7 +77,7 @@ public final class Lane<T> implements SegmentFetcher.Sink {
         }
     }
 
-    /** Stops emitting. */
+    /** Stops emitting and discards buffered data. */
     void end() {
         ended = true;
         fetcher.end();
@@ -90,20 +89,20 @@ public final class Lane<T> implements SegmentFetcher.Sink {
         lanes.release(this);
     }
 
-    /** What the event that was begun still lacks. */
+    /** Returns the number of bytes needed to complete the partial event. */
     int missingBytes() {
         return (int) Math.max(0, (long) EventFrames.HEADER_BYTES + frames.begunBytes() - frames.heldBytes());
     }
 
     /**
-     * Whether the subscription has failed because data was deleted before it was read. Then nothing before {@link #offset}
-     * is left.
+     * Returns whether the subscription failed because unread data was deleted. If so, no data remains before
+     * {@link #offset}.
      */
     public boolean isDataDeleted() {
         return isDataDeleted;
     }
 
-    /** What is fetched meanwhile is kept. */
+    /** Pauses the lane. Data that arrives while it is paused is buffered. */
     void pause() {
         isPaused = true;
     }
@@ -134,7 +133,7 @@ public final class Lane<T> implements SegmentFetcher.Sink {
         }
     }
 
-    /** Emits an event if there is one; says whether there may be another. */
+    /** Emits the next event, if available. Returns whether more events may be buffered. */
     boolean emitNext(Consumer<Event<T>> emitter) {
         ByteBuf payload = ended ? null : frames.next();
         if (payload != null) {
@@ -161,7 +160,7 @@ public final class Lane<T> implements SegmentFetcher.Sink {
         return !fetcherEnded && truncated == null && damaged == null && !fetcher.isReading();
     }
 
-    /** Emits the next event, of which only a part was fetched, without its value, and continues after it. */
+    /** Emits the partially fetched event without its value and resumes reading after it. */
     private void skip(Consumer<Event<T>> emitter) {
         EventPointer pointer = new EventPointer(segment(), offset, EventFrames.HEADER_BYTES + frames.begunBytes());
         offset += pointer.length();
@@ -179,7 +178,7 @@ public final class Lane<T> implements SegmentFetcher.Sink {
         return lanes.event(value, pointer, offset);
     }
 
-    /** There is no complete event. */
+    /** Called when no complete event is buffered. */
     private void onEmpty() {
         if (ended || lanes.areDone()) {
             return;
@@ -192,7 +191,7 @@ public final class Lane<T> implements SegmentFetcher.Sink {
         } else if (!fetcherEnded) {
             lanes.needsRest(this, frames.begunBytes());
         } else if (frames.heldBytes() > 0) {
-            lanes.fail(new ProtocolException(segment() + " ends in the middle of an event"));
+            lanes.fail(new ProtocolException("segment " + segment() + " ends in the middle of an event"));
         } else {
             finish();
         }
@@ -251,11 +250,11 @@ public final class Lane<T> implements SegmentFetcher.Sink {
     @Override
     public void onTruncated(long startOffset) {
         truncated = new TruncatedException(
-                segment() + " was truncated before it was read at " + fetcher.offset(), startOffset);
+                "segment " + segment() + " was truncated past read offset " + fetcher.offset(), startOffset);
         onNoMore();
     }
 
-    /** Goes on even without demand: the end of a segment may be reported at any time. */
+    /** Handles the end of input even without demand, since the end of a segment may be signaled at any time. */
     private void onNoMore() {
         if (frames.heldBytes() == 0) {
             onEmpty();

@@ -24,9 +24,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments that one subscription reads. Those that have an event take turns. A lane fetches more only in a turn with
- * demand, and only if the answer fits into its share of the read-ahead, or it holds no complete event; see {@link
- * EventReservations}. So read-ahead is bounded, and without demand nothing is fetched. On the loop.
+ * Schedules reads across a subscription's segments, with one lane per segment. Lanes with buffered events emit in
+ * round-robin order. A lane fetches only in a turn with demand, and only if the response fits its read-ahead share or
+ * it has no complete event; see {@link EventReservations}. Read-ahead is therefore bounded and demand-driven. Confined
+ * to the event loop.
  */
 public final class Lanes<T> {
     private static final int MIN_READ_BYTES = 1024;
@@ -40,22 +41,27 @@ public final class Lanes<T> {
     private final BiConsumer<String, TruncatedException> whenDeleted;
     private final Map<String, Lane<T>> bySegment = new LinkedHashMap<>();
 
-    /** Lanes with at least one event, as far as is known. */
+    /** Lanes that may have a complete event buffered. */
     private final Deque<Lane<T>> ready = new ArrayDeque<>();
 
-    /** Lanes that want to fetch more. */
+    /** Lanes that need more data. */
     private final Set<Lane<T>> toFetch = new LinkedHashSet<>();
 
-    /** Whether this turn began with demand. A subscriber that asks for a few items at a time has none left when a turn ends. */
+    /**
+     * Whether this turn started with demand. A subscriber that requests small batches has no demand left at the end of
+     * a turn.
+     */
     private boolean hadDemand;
 
     private final EventReservations<Lane<T>> largeEvents;
 
     /**
-     * @param log position of the reader; updated by the lanes while they are read, by their owner before and after
-     * @param subscription to the subscriber, in whose turns events are emitted
-     * @param whenDeleted called with the segment if data was deleted before it was read, unless the options say to skip
-     *     that. It ends the subscription, sooner or later
+     * Creates a scheduler with no lanes.
+     *
+     * @param log the reader's position; updated by the lanes while reading, and by the owner before and after
+     * @param subscription the subscription in whose turns events are emitted
+     * @param whenDeleted called with the segment name if unread data was deleted, unless the options skip truncated
+     *     data; must eventually terminate the subscription
      */
     public Lanes(
             Resources resources,
@@ -74,10 +80,10 @@ public final class Lanes<T> {
     }
 
     /**
-     * Begins to read a segment.
+     * Starts reading a segment.
      *
-     * @param endOffset where to end, unless the segment ends before
-     * @param whenFinished called when everything has been emitted, which may be at once; the lane stays until it is
+     * @param endOffset the offset at which to stop, unless the segment ends first
+     * @param whenFinished called, possibly immediately, once all events have been emitted; the lane remains until it is
      *     removed
      */
     public void open(String segment, Place place, long endOffset, Consumer<Lane<T>> whenFinished) {
@@ -87,17 +93,17 @@ public final class Lanes<T> {
         lane.begin();
     }
 
-    /** Stops emitting from an open segment, and returns how far it has come. The lane stays until it is removed. */
+    /** Stops emitting from an open segment and returns its current offset. The lane remains until it is removed. */
     public long stop(String segment) {
         Lane<T> lane = bySegment.get(segment);
         if (lane == null) {
-            throw new IllegalStateException(segment + " is not open");
+            throw new IllegalStateException("segment " + segment + " is not open");
         }
         lane.end();
         return lane.offset();
     }
 
-    /** Stops emitting from a segment, and forgets it; no effect if it was not open. */
+    /** Stops and removes a segment's lane. Has no effect if the segment is not open. */
     public void remove(String segment) {
         Lane<T> lane = bySegment.remove(segment);
         if (lane != null) {
@@ -106,7 +112,7 @@ public final class Lanes<T> {
         }
     }
 
-    /** Neither emits nor fetches anything from a segment for the time being; no effect if it is not open. */
+    /** Pauses emitting and fetching for a segment. Has no effect if the segment is not open. */
     public void pause(String segment) {
         Lane<T> lane = bySegment.get(segment);
         if (lane != null) {
@@ -117,7 +123,7 @@ public final class Lanes<T> {
         }
     }
 
-    /** Goes on with a segment; no effect if it is not open, or not paused. */
+    /** Resumes a paused segment. Has no effect if the segment is not open or not paused. */
     public void resume(String segment) {
         Lane<T> lane = bySegment.get(segment);
         if (lane != null) {
@@ -125,12 +131,12 @@ public final class Lanes<T> {
         }
     }
 
-    /** Whether there is a lane for a segment that was not removed. */
+    /** Returns whether a lane exists for the segment. */
     public boolean has(String segment) {
         return bySegment.containsKey(segment);
     }
 
-    /** All lanes that were not removed. */
+    /** Returns an unmodifiable view of all lanes. */
     public Collection<Lane<T>> all() {
         return Collections.unmodifiableCollection(bySegment.values());
     }
@@ -139,7 +145,7 @@ public final class Lanes<T> {
         return !ready.isEmpty();
     }
 
-    /** Emits the next event of the lane whose turn it is, if it has one. */
+    /** Emits one event, if available, from the next ready lane. */
     public void emitNext(Consumer<Event<T>> event) {
         hadDemand = true;
         Lane<T> lane = ready.remove();
@@ -148,7 +154,7 @@ public final class Lanes<T> {
         }
     }
 
-    /** Emits events of the lane whose turn it is, until there is none, or there were about so many bytes. */
+    /** Emits up to approximately {@code bytes} bytes of buffered events from the next ready lane. */
     public void emitSome(int bytes, Consumer<Event<T>> event) {
         hadDemand = true;
         Lane<T> lane = ready.remove();
@@ -162,7 +168,7 @@ public final class Lanes<T> {
         }
     }
 
-    /** Ends a turn: lets lanes fetch more, if there was demand in it. */
+    /** Issues pending fetches at the end of a turn, if the turn had demand. */
     public void fetchMore() {
         while ((hadDemand || subscription.hasDemand()) && !toFetch.isEmpty()) {
             List<Lane<T>> asking = List.copyOf(toFetch);
@@ -177,7 +183,7 @@ public final class Lanes<T> {
         return Math.max(readBytes(), rest);
     }
 
-    /** Stops emitting; the lanes keep their places. */
+    /** Stops all lanes but retains their positions. */
     public void end() {
         bySegment.values().forEach(Lane::end);
         ready.clear();
@@ -192,18 +198,21 @@ public final class Lanes<T> {
         return options;
     }
 
-    /** A lane that holds less fetches more. As early as the bound allows, so that the store works while the subscriber does. */
+    /**
+     * Returns the buffer level below which a lane fetches more. The level is as high as the read-ahead limit allows, so
+     * that fetching overlaps with processing.
+     */
     int lowWaterMarkBytes() {
         int read = readBytes();
         return Math.max(read / 2, Math.min(read, shareBytes() - read));
     }
 
-    /** How much a lane fetches at a time. */
+    /** Returns the size of a single fetch. */
     private int readBytes() {
         return Math.max(MIN_READ_BYTES, Math.min(MAX_READ_BYTES, shareBytes() / 3 * 2));
     }
 
-    /** A lane's share of the read-ahead. */
+    /** Returns each lane's share of the read-ahead limit. */
     private int shareBytes() {
         return options.maxBytesAhead() / Math.max(1, bySegment.size());
     }
@@ -212,7 +221,7 @@ public final class Lanes<T> {
         return serializer.deserialize(payload.nioBuffer());
     }
 
-    /** An event that is about to be emitted; the reader is at {@code offset} then. */
+    /** Creates the next event to emit and advances the reader's position to {@code offset}. */
     Event<T> event(@Nullable T value, EventPointer pointer, long offset) {
         log.step(pointer.segment(), offset);
         return new Event<>(value, pointer, log.now()::position);
@@ -229,7 +238,7 @@ public final class Lanes<T> {
         }
     }
 
-    /** A lane holds no complete event; {@code bytes} is the size of the one that it has begun, or 0. */
+    /** Requests more data for a lane with no complete event. {@code bytes} is the size of its partial event, or 0. */
     void needsRest(Lane<T> lane, int bytes) {
         if (bytes > shareBytes() && !lane.isPaused()) {
             largeEvents.reserve(lane, bytes);
@@ -238,7 +247,7 @@ public final class Lanes<T> {
         }
     }
 
-    /** A lane has emitted or dropped the event that it had begun. */
+    /** Releases a lane's reservation after its partial event has been emitted or discarded. */
     void release(Lane<T> lane) {
         largeEvents.release(lane);
     }

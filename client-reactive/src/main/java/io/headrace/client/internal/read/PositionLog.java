@@ -7,14 +7,14 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Remembers how far a reader has come, so that each event costs a few bytes and a position is made only if somebody asks
- * for it. Written on the loop; a {@link Snapshot} may be read by any thread that it was handed to, since what it looks at
- * does not change any more.
+ * Tracks a reader's position at a cost of a few bytes per event, and builds a {@link Position} only on request. Written
+ * on the event loop. A safely published {@link Snapshot} can be read from any thread, because the data it references no
+ * longer changes.
  */
 public final class PositionLog {
     private static final int STEPS = 1024;
 
-    /** Places at some time, and the steps that followed. */
+    /** A set of base positions and the offset updates that followed. */
     private static final class History {
         final Map<String, Place> before;
         final String[] segments = new String[STEPS];
@@ -25,7 +25,7 @@ public final class PositionLog {
         }
     }
 
-    /** A place in the log. */
+    /** A point-in-time view of the log. */
     public record Snapshot(History history, int steps) {
         public Position position() {
             return new Position(places());
@@ -44,20 +44,23 @@ public final class PositionLog {
     private History history = new History(new HashMap<>());
     private int steps;
 
-    /** Whether there is a {@link Snapshot} of this history, whose places must not change any more. */
+    /** Whether a {@link Snapshot} references the current history, whose base positions must then not be modified. */
     private boolean isFinal;
 
-    /** A segment joins, or has another place. */
+    /** Adds a segment or replaces its position. */
     public void put(String segment, Place place) {
         changeable().put(segment, place);
     }
 
-    /** A segment is no longer part of the position. */
+    /** Removes a segment from the position. */
     public void remove(String segment) {
         changeable().remove(segment);
     }
 
-    /** The current places. They are copied only if necessary, since a reader may begin with thousands of segments. */
+    /**
+     * Returns the current positions for modification. They are copied only when necessary, since a reader may start
+     * with thousands of segments.
+     */
     private Map<String, Place> changeable() {
         if (isFinal || steps > 0) {
             begin();
@@ -65,7 +68,7 @@ public final class PositionLog {
         return history.before;
     }
 
-    /** The reader has come to {@code offset} in a segment that is part of the position. */
+    /** Advances a tracked segment to {@code offset}. */
     public void step(String segment, long offset) {
         if (steps == STEPS) {
             begin();

@@ -22,27 +22,31 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the bytes of one segment, one request at a time and only when it is told to. A lost connection or an unknown owner
- * is tried again until the client's deadline. On the loop only.
+ * Fetches bytes from one segment on demand, one request at a time. Connection losses and unknown owners are retried
+ * until the client's deadline. Confined to the event loop.
  */
 public final class SegmentFetcher implements StoreConnection.Exchange {
-    /** A read that took longer was waiting for data at the store, since a silent connection is given up sooner. */
+    /**
+     * A read that took longer than this was waiting for data on the server, since unresponsive connections time out
+     * sooner.
+     */
     private static final Duration HELD = Duration.ofSeconds(10);
 
-    /** Receives the bytes. */
+    /** Receives fetched data. */
     public interface Sink {
-        /** Bytes that follow those before; they stay valid. */
+        /** Called with the next contiguous bytes. The buffer remains valid after the call. */
         void onBytes(ByteBuf bytes);
 
-        /** There is nothing left: the segment is sealed, or the bound was reached. */
+        /** Called at the end of a sealed segment or when the end offset is reached. */
         void onEnd();
 
         /**
-         * The data to be read next has been deleted; {@code startOffset} is the first that is left, -1 if nothing is.
+         * Called when the next data to read has been deleted. {@code startOffset} is the first retained offset, or -1
+         * if the entire segment was deleted.
          */
         void onTruncated(long startOffset);
 
-        /** Reading has failed for good. */
+        /** Called when reading has failed permanently. */
         void onFailed(HeadraceException cause);
     }
 
@@ -50,7 +54,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     private final String segment;
     private final Sink sink;
 
-    /** Where to end; {@link Long#MAX_VALUE} for the end of the segment. */
+    /** The offset at which to stop, or {@link Long#MAX_VALUE} to read to the end of the segment. */
     private final long endOffset;
 
     private final Backoff backoff = Loop.newBackoff();
@@ -61,7 +65,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     private long troubleSinceNanos;
     private boolean inTrouble;
 
-    // For one connection.
+    // Per-connection state.
     private @Nullable StoreConnection connection;
     private long requestId;
     private long sentNanos;
@@ -79,17 +83,20 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
         return segment;
     }
 
-    /** The first offset that was not read. */
+    /** Returns the next offset to read. */
     public long offset() {
         return offset;
     }
 
-    /** Whether a request is under way. */
+    /** Returns whether a request is in flight. */
     public boolean isReading() {
         return asked > 0;
     }
 
-    /** Requests up to {@code bytes} bytes, unless a request is under way. The store answers when there are some. */
+    /**
+     * Requests up to {@code bytes} bytes, unless a request is in flight. The segment store responds once data is
+     * available.
+     */
     public void read(int bytes) {
         resources.loop().check();
         if (ended || asked > 0) {
@@ -104,7 +111,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
         ask();
     }
 
-    /** Continues at another offset; only while no request is under way. */
+    /** Moves the read offset. Must not be called while a request is in flight. */
     public void seek(long to) {
         offset = to;
     }
@@ -167,13 +174,13 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
         ByteBuf data = read.data();
         if (read.offset() != offset || data.readableBytes() > asked) {
             end();
-            sink.onFailed(new ProtocolException("reading " + segment + " from " + offset + " gave "
-                    + data.readableBytes() + " bytes from " + read.offset()));
+            sink.onFailed(new ProtocolException("read of segment " + segment + " at offset " + offset
+                    + " unexpectedly returned " + data.readableBytes() + " bytes at offset " + read.offset()));
             return;
         }
         if (!data.isReadable() && !read.endOfSegment()) {
-            // The store ended a read that was waiting; the segment may be about to move.
-            askAgain(new UnavailableException("the store ended a read of " + segment));
+            // The store cancelled a waiting read, possibly because the segment is about to move.
+            askAgain(new UnavailableException("segment store cancelled a read of segment " + segment));
             return;
         }
         endTrouble();
@@ -199,7 +206,10 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
         }
     }
 
-    /** Repeats a read that got no data. If the store had kept it waiting, any earlier trouble is over. */
+    /**
+     * Retries a read that returned no data. A long wait on the server shows that earlier failures are resolved, so it
+     * resets the retry state.
+     */
     private void askAgain(HeadraceException cause) {
         if (System.nanoTime() - sentNanos > HELD.toNanos()) {
             endTrouble();

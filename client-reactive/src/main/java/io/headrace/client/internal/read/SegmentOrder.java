@@ -12,27 +12,26 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Decides when segments may be read, so that the events of a key stay in order: a segment begins when all its
- * predecessors are finished. A finished segment is <em>retired</em> when all its successors have begun and all its
- * predecessors are retired. Until then a position has to name it, or a reader that resumes there would read it again.
- * Not thread-safe.
+ * Orders segment reads to preserve per-key event order: a segment starts only when all its predecessors are finished. A
+ * finished segment is <em>retired</em> once all its successors have started and all its predecessors are retired. Until
+ * then it must remain in the position, or a reader resuming from that position would read it again. Not thread-safe.
  */
 final class SegmentOrder {
     private final Set<Long> begun = new HashSet<>();
     private final Set<Long> finished = new HashSet<>();
 
-    /** Segments that wait for their predecessors, by id. */
+    /** Segments waiting for their predecessors, keyed by ID. */
     private final Map<Long, Successor> waiting = new LinkedHashMap<>();
 
-    /** Finished segments that are not retired, oldest first, with their successors. */
+    /** The successors of each finished but unretired segment, oldest segment first. */
     private final SortedMap<Long, Set<Long>> unretired = new TreeMap<>();
 
-    /** A segment that is read from the start. */
+    /** Registers one of the reader's initial segments. */
     void begin(long segment) {
         begun.add(segment);
     }
 
-    /** A segment was read to its end, and {@code successors} take over; returns those that may be begun. */
+    /** Marks a segment as finished and returns the successors that can now start. */
     List<Successor> finish(long segment, List<Successor> successors) {
         finished.add(segment);
         Set<Long> ids = new HashSet<>();
@@ -65,8 +64,8 @@ final class SegmentOrder {
     }
 
     /**
-     * Segments that have become retired since the last call; never the last ones of a sealed stream, which have no
-     * successors.
+     * Returns the segments retired since the last call. The final segments of a sealed stream have no successors and
+     * are never retired.
      */
     List<Long> takeRetired() {
         List<Long> retired = new ArrayList<>();
@@ -83,7 +82,7 @@ final class SegmentOrder {
         return retired;
     }
 
-    /** Ids of the segments that are being read, or wait for others. */
+    /** Returns the IDs of segments that are being read or are waiting for predecessors. */
     Set<Long> open() {
         Set<Long> open = new HashSet<>(begun);
         open.removeAll(finished);

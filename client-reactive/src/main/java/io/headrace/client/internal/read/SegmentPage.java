@@ -13,17 +13,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Consecutive events of a segment.
+ * A page of consecutive events from one segment.
  *
- * @param nextOffset where the next event begins
+ * @param nextOffset the offset of the next event
  */
 public record SegmentPage(List<StoredEvent> events, long nextOffset) {
     private static final int READ_BYTES = 256 << 10;
 
     /**
-     * An event.
+     * An event read from the segment.
      *
-     * @param nextOffset where it ends
+     * @param nextOffset the offset immediately after the event
      */
     public record StoredEvent(ByteBuf payload, long nextOffset) {}
 
@@ -32,8 +32,8 @@ public record SegmentPage(List<StoredEvent> events, long nextOffset) {
     }
 
     /**
-     * Reads events from the first offset on, until {@code to} or until there are {@code enoughBytes} of them. The part
-     * between the offsets must exist and consist of whole events. On the loop.
+     * Reads events starting at {@code from}, until {@code to} is reached or at least {@code enoughBytes} bytes have
+     * been read. The range must exist and be aligned to event boundaries. Must be called on the event loop.
      */
     public static Future<SegmentPage> read(
             Resources resources, String segment, long from, long to, int maxEventBytes, int enoughBytes) {
@@ -87,7 +87,7 @@ public record SegmentPage(List<StoredEvent> events, long nextOffset) {
         @Override
         public void onEnd() {
             if (frames.heldBytes() > 0) {
-                done.tryFail(new ProtocolException(fetcher.segment() + " ends in the middle of an event"));
+                done.tryFail(new ProtocolException("segment " + fetcher.segment() + " ends in the middle of an event"));
             } else {
                 finish();
             }
@@ -96,7 +96,7 @@ public record SegmentPage(List<StoredEvent> events, long nextOffset) {
         @Override
         public void onTruncated(long startOffset) {
             fetcher.end();
-            done.tryFail(new TruncatedException(fetcher.segment() + " was truncated", startOffset));
+            done.tryFail(new TruncatedException("segment " + fetcher.segment() + " was truncated", startOffset));
         }
 
         @Override

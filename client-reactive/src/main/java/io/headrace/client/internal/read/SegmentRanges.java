@@ -19,11 +19,11 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out which parts of which segments lie between two places of a stream. On the loop. */
+/** Resolves the segment ranges between two stream positions. Must be called on the event loop. */
 public final class SegmentRanges {
     private SegmentRanges() {}
 
-    /** Where a reading begins, by segment id. */
+    /** Resolves the start offsets, keyed by segment ID. */
     public static Future<Map<Long, Long>> start(Resources resources, StreamName stream, ReadFrom from) {
         return StartPlaces.of(resources, stream, from).map(places -> {
             Map<Long, Long> offsets = new TreeMap<>();
@@ -33,8 +33,8 @@ public final class SegmentRanges {
     }
 
     /**
-     * The ranges between two places, ordered by segment id. Without {@code end} they reach to the current end of the
-     * stream.
+     * Resolves the ranges between two positions, ordered by segment ID. A null {@code end} denotes the stream's current
+     * tail.
      */
     public static Future<List<SegmentRange>> between(
             Resources resources, StreamName stream, ReadFrom from, @Nullable StreamCut end) {
@@ -45,7 +45,7 @@ public final class SegmentRanges {
                         .compose(ids -> ranges(resources, stream, ids, starts, ends))));
     }
 
-    /** When the oldest data between two places came; empty if there is none. See {@link #between}. */
+    /** Fetches the write time of the oldest data between two positions, if any. See {@link #between}. */
     public static Future<Optional<Instant>> oldest(
             Resources resources, StreamName stream, ReadFrom from, @Nullable StreamCut end) {
         return between(resources, stream, from, end)

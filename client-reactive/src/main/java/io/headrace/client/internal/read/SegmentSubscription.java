@@ -20,9 +20,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscriber;
 
-/** One subscription to segments that the program chooses while it reads. On the loop. */
+/** A subscription to segments that the application assigns dynamically. Confined to the event loop. */
 public final class SegmentSubscription<T> extends LoopSubscription<SegmentEvent<T>> {
-    /** Large enough that each item costs little, small enough that a few of them may wait for the subscriber. */
+    /**
+     * The target batch size: large enough to amortize per-item overhead, and small enough for a few batches to be
+     * queued downstream.
+     */
     private static final int ITEM_BYTES = 256 << 10;
 
     private final Loop loop;
@@ -30,7 +33,7 @@ public final class SegmentSubscription<T> extends LoopSubscription<SegmentEvent<
     private final Lanes<T> lanes;
     private final Consumer<SegmentSubscription<T>> whenBegun;
 
-    /** Ends of segments that were not emitted yet. */
+    /** End-of-segment notifications that have not been emitted yet. */
     private final Deque<SegmentEvent<T>> ends = new ArrayDeque<>();
 
     private Loop.@Nullable Cancellable ending;
@@ -50,13 +53,13 @@ public final class SegmentSubscription<T> extends LoopSubscription<SegmentEvent<
                 options,
                 log,
                 this,
-                (segment, cause) -> end(segment, new SegmentEvent.Truncated<>(segment, cause.startOffset())));
+                (segment, cause) -> finishSegment(segment, new SegmentEvent.Truncated<>(segment, cause.startOffset())));
     }
 
     /**
-     * Begins to serve a subscriber.
+     * Creates and starts a subscription for {@code subscriber}.
      *
-     * @param whenBegun is told on the loop when segments can be added
+     * @param whenBegun called on the event loop once segments can be added
      */
     public static <T> void begin(
             Resources resources,
@@ -73,7 +76,7 @@ public final class SegmentSubscription<T> extends LoopSubscription<SegmentEvent<
         whenBegun.accept(this);
     }
 
-    /** Begins to read a segment, unless it is being read. */
+    /** Starts reading a segment, unless it is already being read. */
     public void add(SegmentRange range) {
         String name = Segments.nameOf(range.stream(), range.segmentId());
         if (!isDone() && !lanes.has(name)) {
@@ -81,11 +84,11 @@ public final class SegmentSubscription<T> extends LoopSubscription<SegmentEvent<
                     name,
                     new Place(range.fromOffset(), Optional.empty()),
                     range.toOffset(),
-                    lane -> end(name, new SegmentEvent.Finished<>(name, lane.fetchedTo())));
+                    lane -> finishSegment(name, new SegmentEvent.Finished<>(name, lane.fetchedTo())));
         }
     }
 
-    private void end(String segment, SegmentEvent<T> how) {
+    private void finishSegment(String segment, SegmentEvent<T> how) {
         remove(segment);
         ends.add(how);
         scheduleTurn();

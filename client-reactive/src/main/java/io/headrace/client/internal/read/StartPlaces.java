@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Finds out where a reading begins: a place for each segment id. On the loop. */
+/** Resolves a {@link ReadFrom} to a start position per segment ID. Must be called on the event loop. */
 final class StartPlaces {
     private StartPlaces() {}
 
@@ -35,7 +35,10 @@ final class StartPlaces {
         return resources.streams().head(stream).map(StartPlaces::places);
     }
 
-    /** In whole seconds, which is all that the server knows. An instant may be too far away for a number of milliseconds. */
+    /**
+     * Converts an instant to epoch milliseconds, rounded down to the server's one-second resolution and clamped to
+     * avoid overflow.
+     */
     private static long millis(Instant time) {
         return 1000 * Math.max(0, Math.min(time.getEpochSecond(), Long.MAX_VALUE / 1000));
     }
@@ -46,7 +49,7 @@ final class StartPlaces {
                 .filter(name -> name.scopedStream().equals(stream.toString()))
                 .ifPresent(name -> places.put(name.id(), place)));
         if (places.isEmpty()) {
-            throw new IllegalArgumentException("the position has no segment of " + stream);
+            throw new IllegalArgumentException("position contains no segments of stream " + stream);
         }
         return places;
     }

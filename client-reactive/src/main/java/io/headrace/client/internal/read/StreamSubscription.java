@@ -30,17 +30,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscriber;
 
-/**
- * One subscription to the events of a stream: finds out which segments there are to read, and which follow when one was
- * read to its end.
- */
+/** A subscription to a stream's events. Resolves the initial segments and follows their successors as they finish. */
 public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
     private final Loop loop;
     private final Resources resources;
     private final StreamName stream;
     private final ReadFrom from;
 
-    /** Where to end, by segment id; empty to go on until the stream is sealed. */
+    /** The end offsets by segment ID; empty to read until the stream is sealed. */
     private final SortedMap<Long, Long> ends;
 
     private final PositionLog log = new PositionLog();
@@ -48,7 +45,7 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
     private final SuccessorSearch search;
     private final Lanes<T> lanes;
 
-    /** Questions to the controller that are not answered. While there are any, it is not known what is left to read. */
+    /** The number of pending controller lookups, any of which may yield more segments to read. */
     private int questions;
 
     private Loop.@Nullable Cancellable ending;
@@ -71,7 +68,7 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
         this.lanes = new Lanes<>(resources, serializer, options, log, this, (segment, cause) -> fail(cause));
     }
 
-    /** Begins to read for a subscriber. */
+    /** Creates and starts a subscription for {@code subscriber}. */
     public static <T> void begin(
             Resources resources,
             StreamName stream,
@@ -83,7 +80,7 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
         new StreamSubscription<>(resources, stream, serializer, options, from, end, subscriber).begin();
     }
 
-    /** Reads one event. */
+    /** Fetches the event at {@code pointer}. */
     public static <T> Single<T> fetch(
             Resources resources, EventPointer pointer, Serializer<T> serializer, ReaderOptions options) {
         return resources.loop().single(() -> SegmentPage.read(
@@ -95,11 +92,11 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
                         pointer.length())
                 .recover(cause -> Future.failedFuture(
                         cause instanceof TruncatedException
-                                ? new NotFoundException("the event at " + pointer + " was deleted", cause)
+                                ? new NotFoundException("event at " + pointer + " was deleted", cause)
                                 : cause))
                 .map(page -> {
                     if (page.events().isEmpty()) {
-                        throw new NotFoundException("there is no event at " + pointer);
+                        throw new NotFoundException("no event found at " + pointer);
                     }
                     return serializer.deserialize(page.events().get(0).payload().nioBuffer());
                 }));
@@ -124,7 +121,7 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
         });
     }
 
-    /** Asks the controller something; what is done with the answer may ask more. */
+    /** Runs a controller lookup. The result handler may start further lookups. */
     private <R> void ask(Supplier<Future<R>> question, Consumer<R> then) {
         questions++;
         Future<R> answer;
@@ -159,7 +156,7 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
         });
     }
 
-    /** A segment was read to its end: its successors may be next. */
+    /** Continues with the successors of a fully read segment. */
     private void follow(long id, String name) {
         if (ends.getOrDefault(id, StreamCut.END_OF_SEGMENT) != StreamCut.END_OF_SEGMENT) {
             checkEnd();
@@ -169,8 +166,8 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
         ask(() -> search.of(id, order.open(), ends.keySet()), successors -> {
             order.finish(id, successors).forEach(this::open);
             if (questions == 1) {
-                // If the reading began in the middle of a scaling, the order of segments is unknown until all answers
-                // are there.
+                // If reading started during a scaling operation, the segment order is unknown until all lookups have
+                // completed.
                 for (long retired : order.takeRetired()) {
                     log.remove(Segments.nameOf(stream, retired));
                 }

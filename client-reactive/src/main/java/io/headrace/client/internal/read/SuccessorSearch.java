@@ -17,46 +17,47 @@ import java.util.TreeSet;
 import java.util.function.LongFunction;
 
 /**
- * Finds the successors to read after a finished segment, for a reader or a group that may begin and end at any cut. The
- * difficulty is a checkpoint in the middle of a scaling. It names only incomplete segments: of two that are merged,
- * perhaps only one. A reader that begins there never reads the other one, so the successor must not wait for it. A
- * reader that ends there must not go on to the successor. On the loop.
+ * Finds the successors to read after a finished segment, for a reader or group that may start and end at any cut.
+ *
+ * <p>A checkpoint taken during scaling needs special handling. It lists only unfinished segments, so it may contain
+ * just one of two merged segments. A reader that starts there never reads the other one, so the successor must not wait
+ * for it. A reader that ends there must not continue to the successor. Confined to the event loop.
  */
 public final class SuccessorSearch {
     /**
-     * A question for the successors of a segment.
+     * A cached successor lookup.
      *
-     * @param epoch an epoch that existed by then: if the segment had no successors yet, they will be of a later one
+     * @param epoch an epoch that existed at the time of the lookup; if the segment had no successors yet, they will
+     *     belong to a later epoch
      */
     private record Lookup(int epoch, Future<List<Successor>> answer) {}
 
     private final LongFunction<Future<List<Successor>>> successors;
 
-    /**
-     * By segment id. Each segment is asked about once, because there may be thousands of segments between thousands of
-     * others.
-     */
+    /** Lookups by segment ID. Cached because thousands of searches may traverse the same thousands of segments. */
     private final SortedMap<Long, Lookup> asked = new TreeMap<>();
 
     /**
-     * After a question has failed, later ones may fail, too, so the caller must give up.
+     * Creates a search. The caller must discard it after a failed lookup, since later lookups may also fail.
      *
-     * @param successors asks for the successors of a segment: none if it is not sealed, or if the whole stream is
+     * @param successors fetches a segment's successors; yields an empty list if the segment is not sealed or the entire
+     *     stream is sealed
      */
     public SuccessorSearch(LongFunction<Future<List<Successor>>> successors) {
         this.successors = successors;
     }
 
     /**
-     * The successors of a segment that was read to its end, each with the predecessors that it has to wait for; none if
+     * Finds the successors of a fully read segment, each with the predecessors it must wait for. The result is empty if
      * the stream is sealed.
      *
-     * @param known ids of all segments that are being read, this one included, or wait for others, now or a moment ago
-     * @param ends ids of the segments of the end cut; empty if there is none
+     * @param known the IDs of all segments being read or waiting for predecessors, including this one; may be slightly
+     *     stale
+     * @param ends the segment IDs of the end cut; empty if unbounded
      */
     public Future<List<Successor>> of(long segment, Collection<Long> known, Collection<Long> ends) {
         if (!known.isEmpty()) {
-            // No path leads through segments that are older than all of these.
+            // Searches never traverse segments older than all known segments.
             asked.headMap(Collections.min(known)).clear();
         }
         return successors.apply(segment).compose(all -> {
@@ -69,7 +70,7 @@ public final class SuccessorSearch {
                     .forEach(one -> missing.addAll(one.predecessors()));
             missing.removeAll(known);
             return notBehind(ends, missing).compose(within -> {
-                missing.removeAll(within); // what is left lies beyond the end
+                missing.removeAll(within); // the remaining segments are past the end cut
                 return notBehind(known, within).map(never -> followers.stream()
                         .filter(one ->
                                 ends.contains(one.segment().id()) || Collections.disjoint(one.predecessors(), missing))
@@ -88,16 +89,16 @@ public final class SuccessorSearch {
     }
 
     /**
-     * Those of the segments where a reading begins that do not lie behind its end. Some may if older data was truncated.
+     * Finds the start segments that are not past the end cut. Truncation can move the start past the end.
      *
-     * @param starts offsets, by segment id
-     * @param ends ids of the segments of the end cut; empty if there is none
+     * @param starts the start offsets by segment ID
+     * @param ends the segment IDs of the end cut; empty if unbounded
      */
     public Future<Set<Long>> upToEnd(Map<Long, Long> starts, Collection<Long> ends) {
         Set<Long> before = new TreeSet<>(ends);
         starts.forEach((id, offset) -> {
             if (offset >= 0) {
-                // None of the segments that the reading begins with can follow an unfinished one.
+                // A start segment cannot be a successor of an unfinished start segment.
                 before.remove(id);
             }
         });
@@ -110,7 +111,7 @@ public final class SuccessorSearch {
         });
     }
 
-    /** Those of {@code segments} that do not follow any of {@code others}, directly or indirectly. */
+    /** Finds the {@code segments} that are not direct or transitive successors of any of {@code others}. */
     private Future<Set<Long>> notBehind(Collection<Long> others, Collection<Long> segments) {
         if (segments.isEmpty()) {
             return Future.succeededFuture(Set.of());
@@ -121,8 +122,7 @@ public final class SuccessorSearch {
     }
 
     /**
-     * Follows the successors of {@code from}, beginning with the oldest, and removes what it finds from {@code left}.
-     * Changes both sets.
+     * Traverses the successors of {@code from}, oldest first, and removes them from {@code left}. Modifies both sets.
      */
     private void follow(SortedSet<Long> from, SortedSet<Long> left, Promise<Set<Long>> found) {
         while (!left.isEmpty()
@@ -152,7 +152,7 @@ public final class SuccessorSearch {
         }
     }
 
-    /** The successors of a segment; all of them at least if they are of an epoch up to this one. */
+    /** Looks up a segment's successors. The result includes at least all successors created up to {@code epoch}. */
     private Future<List<Successor>> ask(long segment, int epoch) {
         Lookup before = asked.get(segment);
         if (before != null && (epoch <= before.epoch || isSealed(before.answer))) {

@@ -18,13 +18,13 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the time window of a place in a stream. The last watermark before the place gives the lower bound, the first
- * one after it the upper bound. A watermark that is before the place in some segments and after it in others is
- * neither. It gives the upper bound only while there is no better one.
+ * Computes the time window of a stream position. The last watermark before the position provides the lower bound, and
+ * the first one after it the upper bound. A watermark that precedes the position in some segments and follows it in
+ * others is used as the upper bound only if no better one exists.
  */
 public final class TimeWindows {
 
-    /** Where a place is as seen from a watermark. */
+    /** The location of a position relative to a watermark. */
     enum Side {
         BEFORE,
         UNDECIDED,
@@ -40,7 +40,7 @@ public final class TimeWindows {
         this.places = places;
     }
 
-    /** On the loop. */
+    /** Computes the time window at {@code position}. Must be called on the event loop. */
     public static Future<TimeWindow> at(Resources resources, StreamName stream, Position position) {
         TimeWindows search = new TimeWindows(StartPlaces.placesOf(position, stream));
         return WatermarkReader.each(resources, stream, search::look).map(read -> search.window());
@@ -65,7 +65,10 @@ public final class TimeWindows {
                 Optional.ofNullable(next).map(mark -> Instant.ofEpochMilli(mark.upperMillis())));
     }
 
-    /** Compares segments that share a part of the key space. A place exactly at a watermark counts as after it. */
+    /**
+     * Compares a position with a watermark, using segments with overlapping key ranges. A position exactly at the
+     * watermark is treated as after it.
+     */
     static Side compare(Map<Long, Place> places, Map<StreamSegment, Long> mark) {
         boolean before = false;
         boolean after = false;
@@ -89,9 +92,9 @@ public final class TimeWindows {
     }
 
     /**
-     * Whether a segment shares keys with a segment of a watermark. A segment of unknown range, as at the start of a
-     * stream, shares keys with itself. If the watermark does not have it, it counts as sharing keys with all segments
-     * there.
+     * Returns whether a segment's key range overlaps that of a watermark segment. A segment with an unknown range, as
+     * at the start of a stream, overlaps only itself if the watermark contains it, and all of the watermark's segments
+     * otherwise.
      */
     private static boolean share(
             long segment, Optional<KeyRange> range, StreamSegment other, Map<StreamSegment, Long> mark) {
@@ -104,7 +107,7 @@ public final class TimeWindows {
                         && others.get().low() < range.get().high());
     }
 
-    /** By segment, then by offset; a negative offset is the end of a segment. */
+    /** Compares by segment ID, then by offset. A negative offset denotes the end of a segment. */
     private static int compare(long segment, long offset, long otherSegment, long otherOffset) {
         return segment != otherSegment
                 ? Long.compare(segment, otherSegment)

@@ -21,24 +21,24 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
-/** Reads the stream of a stream's watermarks. On the loop. */
+/** Reads watermarks from a mark stream. Must be called on the event loop. */
 public final class WatermarkReader {
     private static final int MAX_WATERMARK_BYTES = 8 << 20;
     private static final int PAGE_BYTES = 256 << 10;
 
     private WatermarkReader() {}
 
-    /** The mark stream of a stream. */
+    /** Returns the name of the mark stream for {@code stream}. */
     public static StreamName streamOf(StreamName stream) {
         return new StreamName(stream.scope(), Names.markStream(stream.name()));
     }
 
-    /** Reads the events of the mark stream of a stream. */
+    /** Returns a read-only serializer for the watermarks of {@code stream}. */
     public static Serializer<StreamWatermark> of(StreamName stream) {
         return new Serializer<>() {
             @Override
             public byte[] serialize(StreamWatermark event) {
-                throw new UnsupportedOperationException("only the server writes watermarks");
+                throw new UnsupportedOperationException("watermarks can only be written by the server");
             }
 
             @Override
@@ -55,16 +55,19 @@ public final class WatermarkReader {
         };
     }
 
-    /** The newest watermark of a stream; empty if there is none. */
+    /** Fetches the stream's latest watermark, if any. */
     public static Future<Optional<Watermark>> last(Resources resources, StreamName stream) {
         AtomicReference<Watermark> last = new AtomicReference<>();
         return each(resources, stream, last::set).map(read -> Optional.ofNullable(last.get()));
     }
 
-    /** Passes all current watermarks to {@code marks}, in their order; none if nobody has noted time. */
+    /**
+     * Passes all existing watermarks to {@code marks}, in order. No watermarks exist until a writer has reported a
+     * timestamp.
+     */
     static Future<Void> each(Resources resources, StreamName stream, Consumer<Watermark> marks) {
         StreamName markStream = streamOf(stream);
-        // The number of its only segment is not always 0, since a stream that is made again goes on with other numbers.
+        // The segment number is not always 0, because a recreated stream continues with new numbers.
         return Segments.singleAtHead(resources, markStream)
                 .compose(id -> Segments.info(resources, Segments.nameOf(markStream, id)))
                 .compose(info -> each(resources, info.segment(), info.startOffset(), info.writeOffset(), marks))

@@ -1,10 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Reading without a group: from bytes on the wire to events that a subscriber has asked for. A {@link
- * io.headrace.client.internal.read.StreamSubscription} and its fetchers, one for each segment, are on one loop. Nothing here
- * may fetch more than its options allow, or begin a segment before its predecessors are finished, unless the program chooses the
- * segments itself ({@link io.headrace.client.internal.read.SegmentSubscription}).
+ * The read path without reader groups: fetches segment bytes and emits them as events on demand. A
+ * {@link io.headrace.client.internal.read.StreamSubscription} and its per-segment fetchers are confined to one event
+ * loop. Read-ahead must stay within the configured limit. A segment must not be started before its predecessors are
+ * finished, unless the application assigns segments manually
+ * ({@link io.headrace.client.internal.read.SegmentSubscription}).
  */
 @NullMarked
 package io.headrace.client.internal.read;

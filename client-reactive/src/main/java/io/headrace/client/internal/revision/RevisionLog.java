@@ -20,19 +20,19 @@ import java.util.UUID;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The segment of a revisioned stream, in bytes and offsets. On its loop. */
+/** Byte-level access to the segment of a revisioned stream. Confined to the event loop. */
 public final class RevisionLog {
-    /** The value of a mark that is not set. */
+    /** The value of an unset mark. */
     public static final long NO_MARK = Long.MIN_VALUE;
 
-    /** The attribute of a segment that has its mark. */
+    /** The segment attribute that stores the mark. */
     public static final UUID MARK = RoutingKeyHash.attributeId("RevisionStreamClientMark");
 
     /**
-     * How far the data reaches.
+     * The segment's offset range.
      *
-     * @param start the first offset that is left
-     * @param tail where the next entry will begin
+     * @param start the first retained offset
+     * @param tail the offset of the next entry
      */
     public record Ends(long start, long tail) {}
 
@@ -46,14 +46,14 @@ public final class RevisionLog {
         this.stream = stream;
     }
 
-    /** Listens to nothing more; what is under way fails. */
+    /** Fails pending writes and ignores further responses. */
     public void end() {
         if (writer != null) {
             writer.end();
         }
     }
 
-    /** {@link SealedException} if the stream takes nothing any more. */
+    /** Resolves the segment name. Fails with {@link SealedException} if the stream is sealed. */
     private Future<String> segment() {
         String known = segment;
         if (known != null) {
@@ -63,7 +63,7 @@ public final class RevisionLog {
             Optional<StreamSegment> first =
                     current.stream().filter(one -> one.low() <= 0).findFirst();
             if (first.isEmpty()) {
-                return Future.failedFuture(new SealedException("the stream " + stream + " is sealed"));
+                return Future.failedFuture(new SealedException("stream " + stream + " is sealed"));
             }
             String found = Segments.nameOf(stream, first.get().id());
             segment = found;
@@ -72,8 +72,8 @@ public final class RevisionLog {
     }
 
     /**
-     * Runs an action on the segment. If the segment is gone it is forgotten: the stream may be made again, with another
-     * one.
+     * Runs an action on the segment. If the segment was deleted, clears the cached name, since a recreated stream has a
+     * different segment.
      */
     private <R> Future<R> inSegment(Function<String, Future<R>> action) {
         return segment().compose(name -> action.apply(name).onFailure(cause -> {
@@ -88,14 +88,18 @@ public final class RevisionLog {
         return segment().map(name -> new Revision(name, offset, 0));
     }
 
-    /** Succeeds if all are of the stream's segment; else {@link NotFoundException}: their offsets mean nothing here. */
+    /**
+     * Verifies that all revisions belong to the stream's segment. Fails with {@link NotFoundException} otherwise, since
+     * their offsets would be meaningless.
+     */
     public Future<Void> verify(List<Revision> revisions) {
         return segment().compose(name -> revisions.stream()
                 .filter(revision -> !revision.segment().equals(name))
                 .findFirst()
-                // It may be this segment that is gone: asking for its ends finds that out.
-                .map(other -> ends().<Void>compose(there -> Future.failedFuture(new NotFoundException("the revision "
-                        + other + " is not of " + name + ": it is of another stream, or of a deleted one"))))
+                // The cached segment may itself have been deleted; fetching its offsets detects that.
+                .map(other -> ends().<Void>compose(there ->
+                        Future.failedFuture(new NotFoundException("revision " + other + " does not belong to segment "
+                                + name + "; it refers to a different or deleted stream"))))
                 .orElse(Future.succeededFuture()));
     }
 
@@ -104,14 +108,14 @@ public final class RevisionLog {
                 .map(info -> new Ends(info.startOffset(), info.writeOffset()));
     }
 
-    /** Entries between two offsets, not many more bytes than {@code enoughBytes}. */
+    /** Reads entries between two offsets, up to approximately {@code enoughBytes} bytes. */
     public Future<SegmentPage> read(long from, long to, int enoughBytes) {
         return inSegment(name -> SegmentPage.read(resources, name, from, to, EventFrames.MAX_EVENT, enoughBytes));
     }
 
     /**
-     * Appends if the segment ends at the expected offset. The result is where the entry ends, or empty if the segment
-     * ends elsewhere.
+     * Appends an entry if the segment length equals {@code expected}. Completes with the entry's end offset, or empty
+     * if the condition failed.
      */
     public Future<Optional<Long>> append(byte[] payload, long expected) {
         return inSegment(name -> writer(name).write(payload, expected))
@@ -119,7 +123,7 @@ public final class RevisionLog {
                         written ? Optional.of(expected + EventFrames.HEADER_BYTES + payload.length) : Optional.empty());
     }
 
-    /** Appends wherever the segment ends. */
+    /** Appends an entry unconditionally. */
     public Future<Void> append(byte[] payload) {
         return inSegment(name -> writer(name).write(payload, -1)).mapEmpty();
     }
@@ -133,23 +137,27 @@ public final class RevisionLog {
         return known;
     }
 
-    /** The offset that is marked; empty if there is none. */
+    /** Fetches the marked offset, or empty if no mark is set. */
     public Future<OptionalLong> mark() {
         return inSegment(name -> Segments.attribute(resources, name, MARK))
                 .map(value -> value == NO_MARK ? OptionalLong.empty() : OptionalLong.of(value));
     }
 
-    /** Moves the mark from one offset, or {@link #NO_MARK}, to another; false if it is not where it is expected. */
+    /**
+     * Compares and sets the mark. {@code expected} may be {@link #NO_MARK}. Completes with false if the current mark
+     * differs.
+     */
     public Future<Boolean> moveMark(long expected, long next) {
         return inSegment(name -> Segments.updateAttribute(resources, name, MARK, next, expected));
     }
 
-    /** Deletes everything before the offset. Succeeds also if it is deleted already. */
+    /** Deletes all entries before {@code offset}. Idempotent. */
     public Future<Void> truncate(long offset) {
         return inSegment(name -> Segments.truncate(resources, name, offset));
     }
 
     public static TruncatedException truncated(String segment, long start) {
-        return new TruncatedException("the entries of " + segment + " before " + start + " have been deleted", start);
+        return new TruncatedException(
+                "entries before offset " + start + " in segment " + segment + " have been deleted", start);
     }
 }

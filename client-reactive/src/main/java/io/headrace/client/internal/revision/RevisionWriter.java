@@ -20,18 +20,15 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Writes entries to one segment, one at a time. On the loop only. */
+/** Writes entries to a segment, one at a time. Confined to the event loop. */
 final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.PendingEntry> {
-    /**
-     * After this time without a write the connection is released, since one that was replaced is closed only when
-     * nobody uses it.
-     */
+    /** The idle time after which the connection is released. A retired connection cannot close while it is in use. */
     private static final Duration MAX_IDLE = Duration.ofSeconds(5);
 
     /**
-     * An entry under way.
+     * An in-flight entry.
      *
-     * @param expected the length that the segment must have; below 0 for any
+     * @param expected the required segment length, or a negative value for an unconditional write
      */
     record PendingEntry(ByteBuf payload, long expected, Promise<Boolean> result) implements SegmentAppender.Append {
         @Override
@@ -61,7 +58,7 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
     private final SegmentAppender<PendingEntry> appender;
     private final SerialExecutor entries = new SerialExecutor();
 
-    /** Runs until the connection is released. */
+    /** The timer that releases the idle connection. */
     private Loop.@Nullable Cancellable idle;
 
     RevisionWriter(Resources resources, String segment) {
@@ -70,11 +67,11 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
         this.appender = new SegmentAppender<>(resources, segment, UUID.randomUUID(), this);
     }
 
-    /** Writes; false if the segment has another length than was expected. */
+    /** Writes an entry. Completes with false if the segment length differs from {@code expected}. */
     Future<Boolean> write(byte[] payload, long expected) {
         if (payload.length > EventFrames.MAX_EVENT) {
-            return Future.failedFuture(
-                    new IllegalArgumentException("an entry of " + payload.length + " bytes is too large"));
+            return Future.failedFuture(new IllegalArgumentException(
+                    "entry size must be at most " + EventFrames.MAX_EVENT + " bytes, got " + payload.length));
         }
         return entries.run(() -> begin(new PendingEntry(Unpooled.wrappedBuffer(payload), expected, Promise.promise())));
     }
@@ -89,8 +86,7 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
                 .loop()
                 .after(
                         resources.options().deadline(),
-                        () -> onFailed(new UnavailableException(
-                                "writing to " + segment + " did not finish before the deadline")));
+                        () -> onFailed(new UnavailableException("write to segment " + segment + " timed out")));
         return entry.result.future().onComplete(done -> {
             ending.cancel();
             deadline.cancel();
@@ -114,14 +110,15 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
     }
 
     /**
-     * It is unknown whether the entry was stored. The number of the next one tells the server that this one is over.
+     * Fails the pending entry, which may or may not have been stored. The next entry's higher event number supersedes
+     * it on the server.
      */
     @Override
     public void onFailed(HeadraceException cause) {
         appender.takeAll().forEach(entry -> entry.result.tryFail(cause));
     }
 
-    /** Sends nothing more and listens to nothing more. */
+    /** Stops sending and ignores further responses. */
     void end() {
         onFailed(Loop.closed());
     }

@@ -8,23 +8,21 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Supplier;
 
-/** Runs asynchronous actions one after another, in the order in which they came. On a loop. */
+/** Runs asynchronous actions one at a time, in submission order. Confined to one event loop. */
 final class SerialExecutor {
     private static final int MAX_WAITING = 1000;
 
     private final Deque<Runnable> waiting = new ArrayDeque<>();
     private boolean busy;
 
-    /**
-     * Whether {@link #next} is running. Then it begins the following actions itself: calling it again for each action
-     * that ends at once would make the stack deep.
-     */
+    /** Whether {@link #next} is running. Prevents deep recursion when actions complete synchronously. */
     private boolean beginning;
 
-    /** Fails with {@link OverloadedException} if too much waits already. */
+    /** Queues an action. Fails with {@link OverloadedException} if the queue is full. */
     <R> Future<R> run(Supplier<Future<R>> action) {
         if (waiting.size() >= MAX_WAITING) {
-            return Future.failedFuture(new OverloadedException(MAX_WAITING + " calls wait already"));
+            return Future.failedFuture(
+                    new OverloadedException("too many queued operations (limit " + MAX_WAITING + ")"));
         }
         Promise<R> promise = Promise.promise();
         waiting.add(() -> begin(action, promise));

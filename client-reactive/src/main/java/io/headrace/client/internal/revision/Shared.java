@@ -5,15 +5,19 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Function;
 
-/** A state that others change, too. On its loop. */
+/** A local replica of state that other clients modify concurrently. Confined to the event loop. */
 public interface Shared<S, U> {
 
-    /** The copy as it is. {@link IllegalStateException} if nothing was fetched. */
+    /**
+     * Returns the local state.
+     *
+     * @throws IllegalStateException if the state has not been fetched
+     */
     S current();
 
     /**
-     * Writes the changes that the function computes from the state. Repeats that while somebody else is faster. Without
-     * changes nothing is written.
+     * Conditionally writes the changes computed from the current state, and retries on conflict. Skips the write if
+     * there are no changes.
      */
     Future<S> update(Function<? super S, ? extends List<? extends U>> changes);
 

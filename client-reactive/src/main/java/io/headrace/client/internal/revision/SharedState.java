@@ -22,8 +22,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy of a state that is kept in a revisioned stream. Operations run one after another. Each write is made on the
- * condition that the copy is up to date, except for {@link #append}. On its loop.
+ * A local replica of state stored in a revisioned stream. Operations run sequentially. All writes except
+ * {@link #append} are conditional on the replica being up to date. Confined to the event loop.
  */
 public final class SharedState<S, U> implements Shared<S, U> {
     private static final int PAGE_BYTES = 256 << 10;
@@ -38,20 +38,20 @@ public final class SharedState<S, U> implements Shared<S, U> {
     /** Null before the first fetch. */
     private @Nullable S state;
 
-    /** Whether reading was restarted and has not reached a whole state yet. Until then the copy is outdated. */
+    /** Whether the replica is stale because reading restarted and has not reached a snapshot yet. */
     private boolean isOld;
 
-    /** Where the next unread entry begins; -1 if reading has to be restarted. */
+    /** The offset of the next unread entry, or -1 if reading must restart. */
     private long offset = -1;
 
-    /** Where the mark was last, as far as is known. */
+    /** The last known mark offset. */
     private long mark;
 
     /**
-     * A copy that is fetched when it is first used.
+     * Creates a replica that is fetched on first use.
      *
-     * @param onRead is told each change that was read and is in the copy: those of others, and what was appended here
-     *     without a condition
+     * @param onRead called after applying each change read from the stream, which includes other clients' changes and
+     *     this replica's unconditional appends
      */
     public SharedState(Resources resources, StreamName stream, StateModel<S, U> model, Consumer<? super U> onRead) {
         this.resources = resources;
@@ -61,7 +61,7 @@ public final class SharedState<S, U> implements Shared<S, U> {
         this.log = new RevisionLog(resources, stream);
     }
 
-    /** Ends it; what is under way fails. */
+    /** Closes the replica and fails pending writes. */
     public void end() {
         log.end();
     }
@@ -70,19 +70,19 @@ public final class SharedState<S, U> implements Shared<S, U> {
     public S current() {
         S known = state;
         if (known == null) {
-            throw new IllegalStateException("the state of " + stream + " was not fetched");
+            throw new IllegalStateException("state of stream " + stream + " has not been fetched");
         }
         return known;
     }
 
-    /** How many bytes have been written since the state was written as a whole, as far as is known. */
+    /** Returns the number of bytes known to have been written since the last snapshot. */
     public long bytesSinceCompaction() {
         return offset - mark;
     }
 
     /**
-     * Runs operations one after another. If the stream does not exist, reading is restarted: the next stream of that
-     * name is another one.
+     * Queues an operation. If the stream does not exist, resets the read offset, since it would be invalid in a
+     * recreated stream.
      */
     private <R> Future<R> run(Supplier<Future<R>> operation) {
         return operations.run(() -> operation.get().onFailure(cause -> {
@@ -96,12 +96,15 @@ public final class SharedState<S, U> implements Shared<S, U> {
         return run(this::catchUp);
     }
 
-    /** Writes the first state; false if there is one. */
+    /** Writes the initial state. Completes with false if the stream is already initialized. */
     public Future<Boolean> initialize(S first) {
         return begin(StateFrames.state(model.states().serialize(first)));
     }
 
-    /** Writes a change that a state begins with, for models that have such; false if there is a state. */
+    /**
+     * Initializes the state from a change, for models that support this. Completes with false if the stream is already
+     * initialized.
+     */
     public Future<Boolean> beginWith(U first) {
         return begin(StateFrames.state(model.changes().serialize(first)));
     }
@@ -129,7 +132,7 @@ public final class SharedState<S, U> implements Shared<S, U> {
         }
         if (System.nanoTime() > endNanos) {
             return Future.failedFuture(new UnavailableException(
-                    "gave up changing " + stream + ": another writer was faster at every attempt"));
+                    "update of stream " + stream + " timed out: every attempt conflicted with another writer"));
         }
         S after = model.applyAll(before, wanted);
         return log.append(frame(wanted), offset).compose(written -> {
@@ -154,8 +157,8 @@ public final class SharedState<S, U> implements Shared<S, U> {
     }
 
     /**
-     * Writes a snapshot of the state, unless somebody else writes meanwhile, and deletes everything before the previous
-     * snapshot.
+     * Writes a state snapshot and truncates the stream at the previous snapshot. Has no effect if another client writes
+     * concurrently.
      */
     public Future<Void> compact() {
         return run(() -> catchUp().compose(known -> {
@@ -187,7 +190,8 @@ public final class SharedState<S, U> implements Shared<S, U> {
                 .compose(read -> {
                     S known = state;
                     return known == null || isOld
-                            ? Future.<S>failedFuture(new NotFoundException("no state was ever written to " + stream))
+                            ? Future.<S>failedFuture(
+                                    new NotFoundException("state in stream " + stream + " has not been initialized"))
                             : Future.succeededFuture(known);
                 })
                 .recover(cause -> {
@@ -199,7 +203,7 @@ public final class SharedState<S, U> implements Shared<S, U> {
                 });
     }
 
-    /** Begins with the last whole state, or the oldest entry. */
+    /** Restarts reading at the last snapshot, or at the oldest entry if no snapshot is marked. */
     private Future<Void> restart() {
         return log.mark().compose(marked -> log.ends().compose(ends -> {
             isOld = true;
@@ -223,8 +227,7 @@ public final class SharedState<S, U> implements Shared<S, U> {
             try {
                 read(entry.payload());
             } catch (RuntimeException e) {
-                throw new ProtocolException(
-                        "an entry of " + stream + " is not a valid change of its state: " + e.getMessage(), e);
+                throw new ProtocolException("invalid state entry in stream " + stream + ": " + e.getMessage(), e);
             }
             offset = entry.nextOffset();
         }

@@ -1,8 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Streams of one segment with conditional writes, and shared states that are kept in them. Everything is on one loop
- * and answers with futures. Nothing here blocks, or writes on another condition than the caller's.
+ * Revisioned streams, which have one segment and support conditional writes, and the shared state built on them. Each
+ * object is confined to one event loop, returns futures and never blocks. Writes use exactly the condition specified by
+ * the caller.
  */
 @NullMarked
 package io.headrace.client.internal.revision;

@@ -47,23 +47,23 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Reads and changes the entries of one table. All but {@link #getAll} on the loop only. */
+/** Reads and updates the entries of one table. All methods except {@link #getAll} must be called on the event loop. */
 public final class TableAccess<K, V> {
-    /** Maximum number of keys in one change. */
+    /** The maximum number of keys in one update. */
     public static final int MAX_KEYS = 256;
 
     private static final int MAX_VALUE_BYTES = (1 << 20) - (8 << 10);
     private static final int MAX_CHANGE_BYTES = 0xffffff - (8 << 10);
 
-    /** Bytes of an entry on the wire beside its key and value. */
+    /** The wire overhead per entry in bytes, excluding the key and value. */
     private static final int ENTRY_OVERHEAD = 24;
 
-    /** Even of the largest entries this many fit into one answer. */
+    /** The number of maximum-size entries that fit in one response. */
     private static final int MAX_KEYS_PER_READ = 15;
 
     private static final int READS_AHEAD = 4;
 
-    /** Bytes that may be under way to the stores. One change is always accepted. */
+    /** The limit on in-flight update bytes. A single update is always accepted. */
     private static final long MAX_BYTES_IN_FLIGHT = 32 << 20;
 
     private record Slice<K>(Partition partition, List<K> keys, List<byte[]> stored, List<Integer> places) {
@@ -88,7 +88,7 @@ public final class TableAccess<K, V> {
         this.values = values;
     }
 
-    /** The layout of the table. Asks for it once, unless that fails. */
+    /** Fetches the table layout. A successful lookup is cached. */
     Future<TableLayout> layout() {
         resources.loop().check();
         Future<TableLayout> known = layout;
@@ -100,7 +100,7 @@ public final class TableAccess<K, V> {
         return asked;
     }
 
-    /** See {@link io.headrace.client.KeyValueTable#getAll}; on any thread. */
+    /** Implements {@link io.headrace.client.KeyValueTable#getAll}. May be called from any thread. */
     public Single<List<Optional<TableEntry<K, V>>>> getAll(List<K> wanted) {
         return resources
                 .loop()
@@ -140,8 +140,8 @@ public final class TableAccess<K, V> {
         return ask(segment, (id, token) -> new ReadTable(id, segment, token, asked), TableRead.class)
                 .map(read -> {
                     if (read.entries().size() != asked.size()) {
-                        throw new ProtocolException("asked for " + asked.size() + " keys, " + segment + " gave "
-                                + read.entries().size());
+                        throw new ProtocolException("expected " + asked.size() + " entries from segment " + segment
+                                + ", got " + read.entries().size());
                     }
                     List<Found<K, V>> found = new ArrayList<>();
                     for (int i = 0; i < asked.size(); i++) {
@@ -162,12 +162,12 @@ public final class TableAccess<K, V> {
                 new TableVersion(partition.id(), entry.key().version()));
     }
 
-    /** Converts an entry from its stored form. */
+    /** Deserializes a stored entry. */
     TableEntry<K, V> entry(TableLayout known, Partition partition, TableRequest.TableEntry entry) {
         return entry(key(known, entry.key()), partition, entry);
     }
 
-    /** Converts a key from its stored form. */
+    /** Deserializes a stored key. */
     K key(TableLayout known, TableRequest.TableKey key) {
         return keys.deserialize(known.parts(ByteBufUtil.getBytes(key.data())));
     }
@@ -196,7 +196,7 @@ public final class TableAccess<K, V> {
                 byte[] value = values.serialize(put.value());
                 if (value.length > MAX_VALUE_BYTES) {
                     throw new IllegalArgumentException(
-                            "a value may have at most " + MAX_VALUE_BYTES + " bytes, not " + value.length);
+                            "value size must be at most " + MAX_VALUE_BYTES + " bytes, got " + value.length);
                 }
                 entries.add(new TableRequest.TableEntry(
                         together.add(put.key(), put.condition(), value.length), Unpooled.wrappedBuffer(value)));
@@ -238,8 +238,9 @@ public final class TableAccess<K, V> {
 
     private <R extends Reply> Future<R> change(Together together, RequestFactory request, Class<R> expected) {
         if (bytesInFlight > 0 && bytesInFlight + together.bytes > MAX_BYTES_IN_FLIGHT) {
-            return Future.failedFuture(new OverloadedException(bytesInFlight + " bytes for " + table
-                    + " are under way, at most " + MAX_BYTES_IN_FLIGHT + " may be"));
+            return Future.failedFuture(
+                    new OverloadedException("in-flight limit of " + MAX_BYTES_IN_FLIGHT + " bytes for table " + table
+                            + " would be exceeded: " + bytesInFlight + " bytes already in flight"));
         }
         bytesInFlight += together.bytes;
         return ask(together.partition().segment(), Use.CHANGE_TABLE, request, expected)
@@ -250,10 +251,7 @@ public final class TableAccess<K, V> {
         return ask(segment, Use.REQUEST, request, expected);
     }
 
-    /**
-     * Sends a request, with retries. If a condition is not met at a later attempt, an earlier one may have made the
-     * change.
-     */
+    /** Sends a request with retries. If a retry fails its condition, an earlier attempt may have applied the update. */
     private <R extends Reply> Future<R> ask(String segment, Use use, RequestFactory request, Class<R> expected) {
         int[] attempts = new int[1];
         return resources
@@ -270,18 +268,19 @@ public final class TableAccess<K, V> {
     private HeadraceException refusal(Reply reply, boolean askedBefore) {
         if (reply instanceof TableKeyBadVersion || reply instanceof TableKeyDoesNotExist) {
             return askedBefore
-                    ? new UnavailableException("a change of " + table + " was not answered, and may have been made")
-                    : new ConflictException("a condition was not met: a key of " + table
-                            + " has another version, exists already or does not exist");
+                    ? new UnavailableException(
+                            "no response to an update of table " + table + "; the update may have been applied")
+                    : new ConflictException("conditional update of table " + table
+                            + " failed: a key has a different version, already exists or does not exist");
         }
         if (reply instanceof NoSuchSegment) {
-            layout = null; // a table that is made anew under this name may be another
-            return new NotFoundException("there is no table " + table);
+            layout = null; // a recreated table may have a different layout
+            return new NotFoundException("table " + table + " does not exist");
         }
         return Stores.refusal(table.toString(), reply);
     }
 
-    /** Keys that are changed in one request, which all have the same primary part. */
+    /** The keys of one update request, which must share the same primary key. */
     private final class Together {
         private final TableLayout known;
         private byte @Nullable [] first;
@@ -293,8 +292,9 @@ public final class TableAccess<K, V> {
         }
 
         /**
-         * @throws IllegalArgumentException if the key has another primary part than the others, or there is too much to
-         *     change
+         * Adds a key to the batch.
+         *
+         * @throws IllegalArgumentException if its primary key differs from the others, or the batch becomes too large
          */
         TableRequest.TableKey add(K key, TableCondition condition, int valueBytes) {
             byte[] stored = known.stored(keys.serialize(key));
@@ -303,12 +303,12 @@ public final class TableAccess<K, V> {
             if (before == null) {
                 first = stored;
             } else if (!Arrays.equals(before, 0, primary, stored, 0, primary)) {
-                throw new IllegalArgumentException("keys that are changed together need the same primary part");
+                throw new IllegalArgumentException("all keys in a batch update must have the same primary key");
             }
             bytes += stored.length + valueBytes + ENTRY_OVERHEAD;
             if (++count > MAX_KEYS || bytes > MAX_CHANGE_BYTES) {
                 throw new IllegalArgumentException(
-                        "at most " + MAX_KEYS + " keys and " + MAX_CHANGE_BYTES + " bytes can be changed together");
+                        "a batch update must not exceed " + MAX_KEYS + " keys or " + MAX_CHANGE_BYTES + " bytes");
             }
             return new TableRequest.TableKey(Unpooled.wrappedBuffer(stored), version(condition));
         }
@@ -316,7 +316,7 @@ public final class TableAccess<K, V> {
         private long version(TableCondition condition) {
             if (condition instanceof TableCondition.Is is) {
                 if (is.version().segmentId() != partition().id()) {
-                    throw new ConflictException("no key of this segment can have the version " + is.version());
+                    throw new ConflictException("version " + is.version() + " belongs to a different table segment");
                 }
                 return is.version().offset();
             }
@@ -328,7 +328,7 @@ public final class TableAccess<K, V> {
         Partition partition() {
             byte[] any = first;
             if (any == null) {
-                throw new IllegalStateException("there is no key yet");
+                throw new IllegalStateException("batch is empty");
             }
             return partitionOf(known, any);
         }

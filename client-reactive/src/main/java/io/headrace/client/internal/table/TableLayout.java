@@ -17,13 +17,15 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 
-/** Which partition has which keys of a table, and how keys are stored: the primary part, then the secondary. */
+/**
+ * Maps a table's keys to partitions and defines the stored key format: the primary key followed by the secondary key.
+ */
 record TableLayout(TableConfiguration settings, KeyRoutes<Partition> partitions) {
 
-    /** A segment of the table. */
+    /** A table segment. */
     record Partition(long id, String segment) {}
 
-    /** A range of stored keys that includes both bounds, and the partitions that may have some of them. */
+    /** An inclusive range of stored keys, and the partitions that may contain them. */
     static final class KeyBounds {
         private final byte[] from;
         private final byte[] to;
@@ -62,16 +64,20 @@ record TableLayout(TableConfiguration settings, KeyRoutes<Partition> partitions)
                         .qualified());
     }
 
-    /** The partition of the keys with this primary part. */
+    /** Returns the partition that holds the given primary key. */
     Partition partitionOf(byte[] primary) {
         return partitions.at(RoutingKeyHash.tableKeyPosition(primary));
     }
 
-    /** @throws IllegalArgumentException if the parts do not have the table's lengths */
+    /**
+     * Encodes a key in its stored form.
+     *
+     * @throws IllegalArgumentException if the key lengths do not match the table configuration
+     */
     byte[] stored(TableKey key) {
         byte[] primary = primary(key.primary());
         if (key.secondary().remaining() != settings.secondaryKeyBytes()) {
-            throw new IllegalArgumentException("secondary keys have " + settings.secondaryKeyBytes() + " bytes, not "
+            throw new IllegalArgumentException("secondary key must be " + settings.secondaryKeyBytes() + " bytes, got "
                     + key.secondary().remaining());
         }
         return joined(primary, bytes(key.secondary()));
@@ -80,12 +86,12 @@ record TableLayout(TableConfiguration settings, KeyRoutes<Partition> partitions)
     private byte[] primary(ByteBuffer primary) {
         if (primary.remaining() != settings.primaryKeyBytes()) {
             throw new IllegalArgumentException(
-                    "primary keys have " + settings.primaryKeyBytes() + " bytes, not " + primary.remaining());
+                    "primary key must be " + settings.primaryKeyBytes() + " bytes, got " + primary.remaining());
         }
         return bytes(primary);
     }
 
-    /** The two parts of a stored key. */
+    /** Splits a stored key into its primary and secondary parts. */
     TableKey parts(byte[] stored) {
         int primary = settings.primaryKeyBytes();
         return new TableKey(
@@ -93,7 +99,11 @@ record TableLayout(TableConfiguration settings, KeyRoutes<Partition> partitions)
                 ByteBuffer.wrap(stored, primary, stored.length - primary).slice());
     }
 
-    /** @throws IllegalArgumentException if a bound is longer than the keys */
+    /**
+     * Converts a range to stored key bounds.
+     *
+     * @throws IllegalArgumentException if a bound exceeds the key length
+     */
     KeyBounds bounds(TableRange range) {
         int length = settings.primaryKeyBytes() + settings.secondaryKeyBytes();
         if (range instanceof TableRange.Secondaries one) {
@@ -114,14 +124,15 @@ record TableLayout(TableConfiguration settings, KeyRoutes<Partition> partitions)
 
     private void checkBound(ByteBuffer bound) {
         if (bound.remaining() > settings.primaryKeyBytes()) {
-            throw new IllegalArgumentException(
-                    "a bound of " + bound.remaining() + " bytes is longer than primary keys");
+            throw new IllegalArgumentException("range bound must not exceed the primary key length of "
+                    + settings.primaryKeyBytes() + " bytes, got " + bound.remaining());
         }
     }
 
     private static byte[] padded(byte[] bound, int length, byte with) {
         if (bound.length > length) {
-            throw new IllegalArgumentException("a bound of " + bound.length + " bytes is longer than keys");
+            throw new IllegalArgumentException(
+                    "range bound must not exceed the key length of " + length + " bytes, got " + bound.length);
         }
         byte[] padded = Arrays.copyOf(bound, length);
         Arrays.fill(padded, bound.length, length, with);

@@ -31,31 +31,31 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscriber;
 
 /**
- * One subscription to a range of a table's keys, merged from all segments in the order of the keys. For each segment at
- * most one page is held or requested, and only while there is demand. The first item is emitted when all segments have
- * answered, so the pages of all segments together are bounded.
+ * A subscription to a table key range, merged from all segments in key order. At most one page per segment is buffered
+ * or in flight, and pages are fetched only on demand. The first item is emitted only after all segments have responded,
+ * so the combined page size is limited.
  *
- * @param <P> an item of a page
+ * @param <P> the page item type
  */
 public final class TableScan<P, T> extends LoopSubscription<T> {
     private static final int MAX_PAGE = 256;
 
-    /** Minimum for pages after the first one if their items are small, since some subscribers request one at a time. */
+    /** The minimum size of subsequent pages when items are small, since some subscribers request one item at a time. */
     private static final int MIN_LATER_PAGE = 16;
 
-    /** Bound on the bytes of all segments' pages together, if the next items are as large as the last ones. */
+    /** The limit on the combined size of all segments' pages, estimated from the size of previous items. */
     private static final long MAX_BYTES = 4L << 20;
 
-    /** The size of an item that is assumed before the first page, in bytes. */
+    /** The assumed item size in bytes before the first page is received. */
     private static final long FIRST_ITEM_BYTES = 16 << 10;
 
-    /** Fetches pages, and converts their items. */
+    /** Fetches pages and converts their items. */
     private interface Source<P, T> {
         Future<List<P>> page(Partition partition, int count, IteratorArgs args);
 
         TableKey keyOf(P item);
 
-        /** Size of an item in bytes. */
+        /** Returns the item's size in bytes. */
         long bytesOf(P item);
 
         T make(TableLayout layout, Partition partition, P item);
@@ -67,7 +67,7 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
     private final TableRange range;
     private final List<Cursor> cursors = new ArrayList<>();
 
-    /** Cursors that have an item, by the key of that item. */
+    /** Cursors with buffered items, ordered by their next key. */
     private final PriorityQueue<Cursor> ready = new PriorityQueue<>((a, b) -> Arrays.compareUnsigned(a.next, b.next));
 
     private boolean started;
@@ -86,7 +86,7 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
         this.range = range;
     }
 
-    /** Begins to read entries for a subscriber. */
+    /** Starts an entry scan for {@code subscriber}. */
     public static <K, V> void entries(
             Resources resources,
             TableAccess<K, V> access,
@@ -128,7 +128,7 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
                 subscriber);
     }
 
-    /** Begins to read keys for a subscriber. */
+    /** Starts a key scan for {@code subscriber}. */
     public static <K> void keys(
             Resources resources, TableAccess<K, ?> access, TableRange range, Subscriber<? super K> subscriber) {
         begin(
@@ -228,17 +228,17 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
         ready.clear();
     }
 
-    /** A segment that may have more keys of the range. */
+    /** The scan position in a segment that may have more keys in the range. */
     private final class Cursor {
         private final Partition partition;
         private final byte[] to;
         private final Function<P, T> make;
         private final Deque<P> items = new ArrayDeque<>();
 
-        /** Where the next page begins, or the key of the first item. */
+        /** The key of the first buffered item, or the start of the next page if the buffer is empty. */
         private byte[] next;
 
-        /** Average size of the items of the last page, in bytes; 0 before the first page. */
+        /** The average item size of the last page in bytes, or 0 before the first page. */
         private long itemBytes;
 
         private boolean asking;
@@ -300,10 +300,11 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
     }
 
     /**
-     * How many items to request from a segment: its part of the demand, if that fits into its part of the memory.
+     * Returns the number of items to request from a segment: its share of the demand, capped by its share of the memory
+     * limit.
      *
-     * @param segments number of segments that the items come from
-     * @param itemBytes size of an item of this segment; 0 if unknown
+     * @param segments the number of segments being scanned
+     * @param itemBytes this segment's average item size, or 0 if unknown
      */
     static int pageSize(long wanted, int segments, long itemBytes) {
         long part = (Math.min(wanted, (long) MAX_PAGE * segments) + segments - 1) / segments;
@@ -312,7 +313,7 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
         return (int) Math.max(1, Math.min(count, fit));
     }
 
-    /** Changes the key to the next one; false if it was the largest possible. */
+    /** Increments the key in place. Returns false on overflow. */
     public static boolean increment(byte[] key) {
         for (int i = key.length - 1; i >= 0; i--) {
             if (++key[i] != 0) {

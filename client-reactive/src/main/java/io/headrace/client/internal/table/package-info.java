@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Key-value tables: finds the segment of a key, reads and changes entries, and merges ranges of keys from all segments.
- * On the table's loop. Entries are not cached: users get what the store had when it was asked.
+ * The key-value table implementation: routes keys to segments, reads and updates entries, and merges key ranges across
+ * segments. Runs on the table's event loop. Entries are not cached, so every read goes to the segment store.
  */
 @NullMarked
 package io.headrace.client.internal.table;

@@ -9,14 +9,12 @@ import io.netty.buffer.Unpooled;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Finds frames in what a socket delivers, and copies them out of the socket's memory. Not thread-safe.
- */
+/** Decodes frames from socket data, copying them out of the socket's buffers. Not thread-safe. */
 final class FrameReader {
     private final Consumer<WireCommand> commands;
     private final ByteBuf header = Unpooled.buffer(FrameHeader.BYTES, FrameHeader.BYTES);
 
-    /** Payload of an incomplete frame whose header has been read; has room for all of it. */
+    /** The payload of an incomplete frame whose header has been read, allocated at its full length. */
     private @Nullable ByteBuf payload;
 
     FrameReader(Consumer<WireCommand> commands) {
@@ -24,9 +22,9 @@ final class FrameReader {
     }
 
     /**
-     * Reads what arrived.
+     * Decodes received bytes.
      *
-     * @param received belongs to the caller; no reference to it is kept
+     * @param received owned by the caller; not retained
      * @throws io.headrace.codecs.wire.WireFormatException if the bytes violate the protocol
      */
     void read(ByteBuf received) {
@@ -38,7 +36,7 @@ final class FrameReader {
         }
     }
 
-    /** @param bytes heap memory, of which commands keep slices */
+    /** @param bytes a heap buffer; decoded commands retain slices of it */
     private void readFrames(ByteBuf bytes) {
         while (bytes.isReadable()) {
             if (!header.isReadable() && bytes.readableBytes() >= FrameHeader.BYTES) {

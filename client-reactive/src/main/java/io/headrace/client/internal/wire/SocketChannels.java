@@ -12,11 +12,13 @@ import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetSocket;
 import java.util.function.Consumer;
 
-/** Access to the Netty channel beneath a Vert.x socket. No other class of the client has it. */
+/**
+ * Provides access to the Netty channel underlying a Vert.x socket. No other client class accesses the channel directly.
+ */
 final class SocketChannels {
     /**
-     * Bytes to read from a socket at once. With Netty's default, up to sixteen reads of 64 KiB in a turn of the loop, a
-     * reader that catches up is a tenth slower.
+     * The maximum size of a socket read. With Netty's default of up to sixteen 64 KiB reads per loop iteration,
+     * catch-up reads are 10% slower.
      */
     private static final int MOST_RECEIVED = 256 << 10;
 
@@ -26,9 +28,9 @@ final class SocketChannels {
     private SocketChannels() {}
 
     /**
-     * Passes received bytes to {@code receiver}, without the copy that the socket's own handler would get. The bytes
-     * belong to the socket and are valid until the receiver returns. To be called on the socket's context, where the
-     * receiver is called, too.
+     * Passes received bytes to {@code receiver}, avoiding the copy made for the socket's regular handler. The buffer is
+     * owned by the socket and is valid only until the receiver returns. Must be called on the socket's context, which
+     * also runs the receiver.
      */
     static void onBytes(NetSocket socket, Consumer<ByteBuf> receiver) {
         ContextInternal loop = ContextInternal.current();
@@ -50,12 +52,12 @@ final class SocketChannels {
         });
     }
 
-    /** Allocates pooled memory for writes, which the system takes without another copy. */
+    /** Returns the pooled allocator for writes, whose buffers are passed to the OS without an extra copy. */
     static ByteBufAllocator allocator(NetSocket socket) {
         return context(socket).alloc();
     }
 
-    /** Writes bytes, which leave with the next {@link #flush}. Releases them even if that fails. */
+    /** Queues bytes for the next {@link #flush}. The buffer is released even if the write fails. */
     static void write(NetSocket socket, ByteBuf bytes) {
         ChannelHandlerContext context = context(socket);
         var unused = context.write(bytes, context.voidPromise());
@@ -65,12 +67,12 @@ final class SocketChannels {
         context(socket).flush();
     }
 
-    /** Whether the socket's write queue has room. */
+    /** Returns whether the socket's write queue has capacity. */
     static boolean isWritable(NetSocket socket) {
         return context(socket).channel().isWritable();
     }
 
-    /** Bytes that were written and that the system has not taken. */
+    /** Returns the number of written bytes not yet accepted by the OS. */
     static long unsentBytes(NetSocket socket) {
         ChannelOutboundBuffer writes = context(socket).channel().unsafe().outboundBuffer();
         return writes == null ? 0 : writes.totalPendingWriteBytes() - writes.currentProgress();
@@ -94,7 +96,7 @@ final class SocketChannels {
         return ((NetSocketInternal) socket).channelHandlerContext();
     }
 
-    /** Closes at once, without waiting until the peer has taken what was written. */
+    /** Closes the socket immediately, without waiting for pending writes. */
     static void abort(NetSocket socket) {
         var unused = context(socket).close();
     }

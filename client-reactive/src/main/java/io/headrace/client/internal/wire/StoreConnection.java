@@ -25,29 +25,29 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to a segment store, shared by many exchanges. Requests are pipelined and answered in any order; the
- * request id tells which exchange an answer belongs to. A silent connection is probed, and closed if the store does not
- * answer. So an exchange that may wait long, such as a read at the end of a segment, needs no deadline of its own.
+ * A segment store connection shared by many exchanges. Requests are pipelined, and responses are matched to exchanges
+ * by request ID in any order. The connection is probed with keep-alives and closed if the store does not respond, so
+ * long-running exchanges such as tail reads need no separate deadline.
  *
- * <p>On its loop only. Received data is heap memory that nobody has to release. Sent buffers belong to the socket,
- * which always releases them. So no buffer can leak.
+ * <p>Confined to the event loop. Buffers cannot leak: received data is in heap memory that needs no release, and sent
+ * buffers are owned and always released by the socket.
  */
 public final class StoreConnection {
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(2);
     private static final int MAX_SILENT_INTERVALS = 3;
 
-    /** The connection stays open if the store sends something at least this often. */
+    /** The connection stays open as long as the store sends data at least this often. */
     public static final Duration PATIENCE = PROBE_INTERVAL.multipliedBy(MAX_SILENT_INTERVALS);
 
-    /** Bytes that may be queued for the system before appends wait. */
+    /** The write queue size above which appends are paused. */
     private static final int MAX_UNSENT_BYTES = 512 << 10;
 
-    /** Receives the answers to requests. */
+    /** Receives the responses for one request ID. */
     public interface Exchange {
-        /** An answer, whose data stays valid. */
+        /** Called for each response. Its data remains valid after the call. */
         void onReply(Reply reply);
 
-        /** No more answers will come. Called once, unless the exchange was ended before. */
+        /** Called once when the connection is lost, unless the exchange was already unregistered. */
         void onLost(HeadraceException cause);
     }
 
@@ -67,7 +67,7 @@ public final class StoreConnection {
     private boolean unused;
     private boolean closed;
 
-    /** To be called on the socket's loop, as soon as it is connected. */
+    /** Must be called on the socket's event loop, immediately after connecting. */
     StoreConnection(Loop loop, NetSocket socket, HostAndPort node, Runnable whenClosed) {
         this.loop = loop;
         this.socket = socket;
@@ -77,17 +77,17 @@ public final class StoreConnection {
         SocketChannels.onWritable(socket, this::onWritable);
         SocketChannels.onBytes(socket, this::onBytes);
         socket.exceptionHandler(cause -> abort("failed: " + cause));
-        socket.closeHandler(nothing -> onClosed("was closed by the other side"));
+        socket.closeHandler(nothing -> onClosed("was closed by the peer"));
         probe = loop.after(PROBE_INTERVAL, this::probe);
         send(WireCommand.Hello.CURRENT);
     }
 
-    /** Begins an exchange; returns the request id by which it gets its answers. */
+    /** Registers an exchange and returns its request ID. */
     public long begin(Exchange exchange) {
         loop.check();
         long id = ++lastRequestId;
         if (closed) {
-            // In a turn of its own: the caller is not ready yet.
+            // Notify asynchronously, because the caller is not ready for callbacks yet.
             loop.execute(() -> exchange.onLost(lost("is closed")));
         } else {
             exchanges.put(id, exchange);
@@ -95,7 +95,7 @@ public final class StoreConnection {
         return id;
     }
 
-    /** Ends an exchange, which is not called any more. */
+    /** Unregisters an exchange, which then receives no further callbacks. */
     public void end(long requestId) {
         exchanges.remove(requestId);
     }
@@ -105,9 +105,9 @@ public final class StoreConnection {
     }
 
     /**
-     * Sends the complete frames that {@code encoder} makes, together with everything else that is sent in this turn. If
-     * the encoder fails, for example for lack of memory, the connection is closed, because the store could not tell
-     * that something is missing.
+     * Sends the complete frames produced by {@code encoder}. All writes in the current turn are flushed together. If
+     * the encoder fails, for example by running out of memory, the connection is closed, because the store could not
+     * detect the missing frames.
      */
     public void send(Function<ByteBufAllocator, ByteBuf> encoder) {
         loop.check();
@@ -117,8 +117,8 @@ public final class StoreConnection {
         try {
             SocketChannels.write(socket, encoder.apply(SocketChannels.allocator(socket)));
         } catch (Throwable e) {
-            // In a turn of its own: the caller is in the middle of its work. From here on the socket takes nothing.
-            loop.execute(() -> onClosed("could not be written to: " + e));
+            // Notify asynchronously to avoid re-entering the caller. The socket rejects all further writes.
+            loop.execute(() -> onClosed("failed during a write: " + e));
             SocketChannels.abort(socket);
             return;
         }
@@ -134,20 +134,20 @@ public final class StoreConnection {
     }
 
     /**
-     * Whether the socket takes more. If not, data that is not urgent should wait, so that the memory held for a slow
-     * node is bounded.
+     * Returns whether the socket can accept more data. If not, callers should defer non-urgent data to bound the memory
+     * held for a slow node.
      */
     public boolean isWritable() {
         return closed || SocketChannels.isWritable(socket);
     }
 
-    /** Runs {@code task} once, when the socket takes more; not if the connection is lost. */
+    /** Runs {@code task} once when the socket becomes writable. The task is discarded if the connection is lost. */
     public void whenWritable(Runnable task) {
         whenWritable.add(task);
     }
 
     private void onWritable() {
-        // In a turn of its own: this one is in the middle of writing.
+        // Run the tasks asynchronously, because this callback fires during a write.
         loop.execute(() -> {
             List<Runnable> tasks = List.copyOf(whenWritable);
             whenWritable.clear();
@@ -155,7 +155,10 @@ public final class StoreConnection {
         });
     }
 
-    /** Sends a request. The reply may be a refusal. Fails if there is none before the deadline. */
+    /**
+     * Sends a request and completes with the response, which may be an error reply. Fails if no response arrives before
+     * the deadline.
+     */
     public Future<Reply> request(LongFunction<? extends Request> request, Duration deadline) {
         Promise<Reply> promise = Promise.promise();
         PendingRequest pending = new PendingRequest(promise);
@@ -163,19 +166,19 @@ public final class StoreConnection {
         Request made = request.apply(pending.id);
         pending.timer = loop.after(deadline, () -> {
             end(pending.id);
-            promise.tryFail(new UnavailableException("the store " + node + " did not answer "
+            promise.tryFail(new UnavailableException("segment store " + node + " did not respond to "
                     + made.getClass().getSimpleName() + " within " + deadline));
         });
         send(made);
         return promise.future();
     }
 
-    /** Marks the connection as replaced. It gets no new users, and is closed when its current ones no longer use it. */
+    /** Marks the connection as retired. It is no longer handed out and is closed once idle. */
     void retire() {
         retired = true;
     }
 
-    /** Closes the connection at once, and tells every exchange. */
+    /** Closes the connection immediately and notifies all exchanges. */
     public void abort(String reason) {
         onClosed(reason);
         SocketChannels.abort(socket);
@@ -190,10 +193,10 @@ public final class StoreConnection {
         try {
             frames.read(bytes);
         } catch (WireFormatException e) {
-            abort("sent an invalid answer: " + e.getMessage());
+            abort("received an invalid response: " + e.getMessage());
         } catch (Throwable e) {
-            // The answers after this one are lost, and nobody may wait for them.
-            abort("sent an answer that could not be taken: " + e);
+            // The remaining responses are lost, so fail the exchanges that are waiting for them.
+            abort("failed while processing a response: " + e);
             throw e;
         }
     }
@@ -201,7 +204,7 @@ public final class StoreConnection {
     private void onCommand(WireCommand command) {
         if (command instanceof WireCommand.Hello hello) {
             if (!hello.isCompatible()) {
-                abort("speaks another version: " + hello);
+                abort("failed due to an incompatible protocol version: " + hello);
             }
         } else if (command instanceof Reply reply) {
             Exchange exchange = exchanges.get(reply.requestId());
@@ -217,17 +220,17 @@ public final class StoreConnection {
         }
         long unsent = SocketChannels.unsentBytes(socket);
         if (unsent < unsentBytes) {
-            // Over a slow line a large event takes long, and so does a probe behind it.
+            // Treat write progress as activity: on a slow link, a large event delays the probe queued after it.
             silentIntervals = 0;
         }
         unsentBytes = unsent;
         if (++silentIntervals > MAX_SILENT_INTERVALS) {
-            abort("is silent");
+            abort("timed out");
             return;
         }
         boolean idle = exchanges.isEmpty();
         if (retired && unused && idle) {
-            abort("was replaced");
+            abort("was retired");
             return;
         }
         unused = idle;
@@ -249,7 +252,7 @@ public final class StoreConnection {
     }
 
     private UnavailableException lost(String reason) {
-        return new UnavailableException("the connection to the store " + node + " " + reason);
+        return new UnavailableException("connection to segment store " + node + " " + reason);
     }
 
     private final class PendingRequest implements Exchange {

@@ -31,24 +31,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections of one loop to segment stores, and a cache of which store owns which segment. There is one connection
- * to a node for each {@link Use}, because of back-pressure: a server that slows writers down stops reading from their
- * connections, and from those over which tables were changed. Readers must not wait with them. A server also remembers
- * every writer of a connection until that is closed, and bounds their number. So connections for appends are replaced
- * in time.
+ * Pools one event loop's segment store connections and caches segment owners. Each node gets one connection per
+ * {@link Use} to isolate backpressure: a server that throttles writers stops reading from append and table update
+ * connections, which must not block readers. A server also tracks a limited number of writers per connection until it
+ * closes, so append connections are replaced before reaching that limit.
  */
 public final class Stores {
     private static final int MAX_KNOWN_OWNERS = 4096;
 
-    /** Writers for each connection before it is replaced, the same as in the published client. */
+    /** The number of writers after which a connection is replaced. Matches the Pravega client. */
     private static final int MAX_WRITERS = 2_000;
 
-    /** What a connection is used for. */
+    /** The purpose of a connection. */
     public enum Use {
         APPEND(true),
         /**
-         * Appends to the state of a reader group. Servers take them while other writers wait, because readers need
-         * them.
+         * Appends to reader group state. Servers accept these while other writers are throttled, because readers depend
+         * on them.
          */
         CHANGE_GROUP(true),
         CHANGE_TABLE(false),
@@ -63,7 +62,7 @@ public final class Stores {
 
     private record Key(HostAndPort node, Use use) {}
 
-    /** A connection that is open or being opened, and the number of writers that have got it. */
+    /** An open or opening connection, and the number of writers it has been handed to. */
     private static final class Pooled {
         final Future<StoreConnection> connection;
         int writers;
@@ -81,8 +80,8 @@ public final class Stores {
     private final Map<Key, Pooled> pool = new HashMap<>();
 
     /**
-     * Cache of the owners, by segment. Segments of transactions, and those for large events, are where their parents are.
-     * The least recently used one goes when there are too many.
+     * An LRU cache of segment owners. Transaction segments and transient segments for large events share their parent's
+     * owner.
      */
     private final Map<String, HostAndPort> owners = new LinkedHashMap<>(16, 0.75f, true) {
         private static final long serialVersionUID = 1L;
@@ -93,7 +92,11 @@ public final class Stores {
         }
     };
 
-    /** @param asksForTokens whether stores may ask for them: not of a client that has no credentials */
+    /**
+     * Creates an empty pool.
+     *
+     * @param asksForTokens whether to fetch delegation tokens; false for a client without credentials
+     */
     public Stores(
             Loop loop, NetClient client, StreamMetadataCalls controller, Duration deadline, boolean asksForTokens) {
         this.tokens = asksForTokens ? new Tokens(controller::token) : null;
@@ -103,7 +106,7 @@ public final class Stores {
         this.deadline = deadline;
     }
 
-    /** A connection to the store that has the segment, which may be a transaction's. One attempt. */
+    /** Obtains a connection to the store that owns a segment, which may be a transaction segment. Does not retry. */
     public Future<StoreConnection> connect(String segment, Use use) {
         loop.check();
         return tokens == null
@@ -111,25 +114,27 @@ public final class Stores {
                 : tokens.ready(name(segment)).compose(ready -> connected(segment, use));
     }
 
-    /** The token with which the store of a segment is asked about it; empty if it asks for none. */
+    /** Returns the delegation token for a segment, or an empty string if none is required. */
     public String token(String segment) {
         return tokens == null ? "" : tokens.of(name(segment));
     }
 
-    /** Whether another connection helps: to the store that has the segment now, or with a token that is not expired. */
+    /**
+     * Returns whether the error can be resolved by reconnecting to the segment's current owner or with a fresh token.
+     */
     private static boolean isTemporary(Reply reply) {
         return reply instanceof WrongHost
                 || reply instanceof InvalidEventNumber
                 || (reply instanceof AuthTokenCheckFailed failed && failed.errorCode() == AuthTokenCheckFailed.EXPIRED);
     }
 
-    /** The error for an answer about a segment that was not hoped for. */
+    /** Converts an unexpected reply for a segment to an exception. */
     public static HeadraceException refusal(String segment, Reply reply) {
         if (reply instanceof NoSuchSegment) {
-            return new NotFoundException("there is no segment " + segment);
+            return new NotFoundException("segment " + segment + " does not exist");
         }
         if (reply instanceof SegmentIsSealed) {
-            return new SealedException("the segment " + segment + " is sealed");
+            return new SealedException("segment " + segment + " is sealed");
         }
         DamageNotice damage = DamageNotice.of(segment, reply);
         if (damage != null) {
@@ -137,10 +142,9 @@ public final class Stores {
                     damage.message(), segment, damage.from(), damage.to(), damage.resumeOffset());
         }
         if (reply instanceof AuthTokenCheckFailed && !isTemporary(reply)) {
-            return new RejectedException(
-                    "Authorization failed for " + segment + ": ask an administrator for the permission");
+            return new RejectedException("authorization failed for " + segment + "; ask an administrator for access");
         }
-        String message = "the store answered " + reply + " about " + segment;
+        String message = "segment store returned " + reply + " for " + segment;
         if (isTemporary(reply)) {
             return new UnavailableException(message);
         }
@@ -149,7 +153,7 @@ public final class Stores {
 
     private static SegmentName name(String segment) {
         return SegmentName.parse(segment)
-                .orElseThrow(() -> new IllegalArgumentException(segment + " is not the name of a segment"));
+                .orElseThrow(() -> new IllegalArgumentException("invalid segment name \"" + segment + "\""));
     }
 
     private Future<StoreConnection> connected(String segment, Use use) {
@@ -165,7 +169,8 @@ public final class Stores {
     }
 
     /**
-     * Forgets what is known about a segment, because its owner does not have it, cannot be reached, or does not take the token.
+     * Invalidates a segment's cached owner and token. Called when the owner no longer hosts the segment, is unreachable
+     * or rejects the token.
      */
     public void forgetOwner(String segment) {
         owners.remove(SegmentName.primary(segment));
@@ -174,21 +179,18 @@ public final class Stores {
         }
     }
 
-    /** Makes a request, with the token that the store asks for; called again when it is repeated. */
+    /** Creates a request with the given ID and delegation token. Called again for each retry. */
     @FunctionalInterface
     public interface RequestFactory {
         Request make(long requestId, String token);
     }
 
-    /**
-     * Sends a request to the store that owns the segment, with retries until the deadline. The request must do no harm
-     * if it is executed twice.
-     */
+    /** Sends a request to the segment's owner, retrying until the deadline. The request must be idempotent. */
     public Future<Reply> request(String segment, RequestFactory request) {
         return request(segment, Use.REQUEST, request);
     }
 
-    /** The same over a connection for another use. */
+    /** Sends a request with retries, on the connection for {@code use}. */
     public Future<Reply> request(String segment, Use use, RequestFactory request) {
         return loop.retry(deadline, left -> connect(segment, use)
                 .compose(connection -> connection.request(id -> request.make(id, token(segment)), left))
@@ -198,7 +200,7 @@ public final class Stores {
                 .onFailure(cause -> forgetOwner(segment)));
     }
 
-    /** Sends a request in the same way, and fails with {@link #refusal} if the reply is of another type than expected. */
+    /** Sends a request with retries. A reply of an unexpected type is converted to a failure by {@link #refusal}. */
     public <R extends Reply> Future<R> ask(String segment, Class<R> expected, RequestFactory request) {
         return request(segment, request)
                 .compose(reply -> expected.isInstance(reply)
@@ -231,7 +233,7 @@ public final class Stores {
                         cause -> {
                             pool.remove(key, pooled);
                             opening.fail(new UnavailableException(
-                                    "no connection to the store " + node + ": " + cause.getMessage(), cause));
+                                    "failed to connect to segment store " + node + ": " + cause.getMessage(), cause));
                         });
         return pooled;
     }

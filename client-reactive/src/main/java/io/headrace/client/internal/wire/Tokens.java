@@ -12,13 +12,13 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * The tokens with which stores are asked, one for each stream. A token is fetched before a connection is used, and a new one in the
- * second half of its life, so that requests never wait for it. On the loop only.
+ * Caches one delegation token per stream. A token is fetched before a connection is used and is renewed in the second
+ * half of its TTL, so that requests never wait for it. Confined to the event loop.
  */
 final class Tokens {
     private static final int MAX_KNOWN = 4096;
 
-    /** Of one that does not say when it expires. */
+    /** The TTL assumed for tokens without an expiry time. */
     private static final Duration DEFAULT_LIFE = Duration.ofMinutes(1);
 
     private static final class Token {
@@ -47,7 +47,7 @@ final class Tokens {
         }
     };
 
-    /** @param source asks the controller for a token */
+    /** @param source fetches a token from the controller */
     Tokens(Function<SegmentName, Future<String>> source) {
         this.source = source;
     }
@@ -56,14 +56,14 @@ final class Tokens {
         return segment.scope() + "/" + segment.stream();
     }
 
-    /** Has a token at hand when it completes. */
+    /** Completes once a valid token for the segment is cached. */
     Future<Void> ready(SegmentName segment) {
         Token token = known.get(streamOf(segment));
         boolean isGood = token != null && !token.isDoubtful && System.nanoTime() - token.endNanos < 0;
         return isGood ? Future.succeededFuture() : fetch(segment);
     }
 
-    /** The token for a segment; empty if there is none. */
+    /** Returns the cached token for a segment, or an empty string if none is cached. */
     String of(SegmentName segment) {
         Token token = known.get(streamOf(segment));
         if (token == null) {
@@ -77,8 +77,8 @@ final class Tokens {
     }
 
     /**
-     * Has another token fetched before the next connection. Until then the present one counts: other segments of the stream may
-     * be about to use it.
+     * Forces a refresh before the next connection. The current token remains available until then, since other segments
+     * of the stream may be about to use it.
      */
     void doubt(SegmentName segment) {
         Token token = known.get(streamOf(segment));
@@ -94,7 +94,10 @@ final class Tokens {
         });
     }
 
-    /** By the server's clock, which may differ from the one here: only the time from issue to expiry counts. */
+    /**
+     * Returns the time from issue to expiry. Absolute times are not used, because the server's clock may differ from
+     * the local one.
+     */
     private static Duration life(String token) {
         String[] parts = token.split("\\.", -1);
         if (parts.length != 3) {

@@ -8,9 +8,9 @@ import io.netty.buffer.ByteBufAllocator;
 import java.util.UUID;
 
 /**
- * Bytes to be appended as they are, if the segment ends at an offset.
+ * An append of raw bytes that succeeds only if the segment length equals {@code offset}.
  *
- * @param eventCount by how much they raise the number of the writer's last event, above 0
+ * @param eventCount the increment to the writer's last event number; must be positive
  */
 public record BytesAt(long offset, ByteBuf data, int eventCount) implements SegmentAppender.Append {
     @Override

@@ -17,23 +17,23 @@ import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscription;
 
 /**
- * Writes a flow of events, with back-pressure. Events are requested in small batches while the bytes in flight are below the
- * writer's bound. The size of an event is unknown until it arrives, so the bound can be exceeded by one batch.
+ * Writes a publisher's events with backpressure. Events are requested in small batches while the in-flight bytes are
+ * below the writer's limit. Event sizes are unknown in advance, so the limit can be exceeded by one batch.
  */
 public final class FlowWrite<T> implements FlowableSubscriber<T>, PendingEvent.Outcome {
-    /** Maximum number of events that were requested and have not arrived. */
+    /** The maximum outstanding upstream demand. */
     private static final int MAX_REQUESTED = 64;
 
     /**
-     * A paused flow resumes when this fraction of the bound is free: so much that small events come in batches, and so little
-     * that the others keep the segments busy meanwhile.
+     * A paused flow resumes when 1/N of the in-flight limit is free. This is enough to batch small events, while the
+     * remaining in-flight events keep the segments busy.
      */
     private static final int RESUMING_PARTS = 16;
 
-    /** Maximum number of events in flight, so that small ones do not wait behind too many others. */
+    /** The maximum number of in-flight events, which limits the queueing delay of small events. */
     private static final int MAX_IN_FLIGHT = 16_384;
 
-    /** Turns an item of the flow into an event to write. */
+    /** Converts an upstream item to a pending event. */
     @FunctionalInterface
     public interface Maker<T> {
         PendingEvent make(T event, PendingEvent.Outcome outcome);
@@ -43,23 +43,23 @@ public final class FlowWrite<T> implements FlowableSubscriber<T>, PendingEvent.O
     private final StreamWriter writer;
     private final CompletableEmitter done;
 
-    /** Number of durable events, for the program. */
+    /** The number of durable events, exposed to the application. */
     private final AtomicLong durable;
 
     private final AtomicReference<@Nullable Subscription> upstream = new AtomicReference<>();
 
-    /** Whether the flow has ended, or one of its items could not be written. Then its events are ignored. */
+    /** Whether the upstream has terminated or an item could not be written. Further items are ignored. */
     private volatile boolean upstreamEnded;
 
     private final AtomicReference<@Nullable Throwable> upstreamError = new AtomicReference<>();
 
-    /** Bytes in flight, as {@link #weight} counts them, plus one until the flow itself ends. */
+    /** The in-flight bytes as measured by {@link #weight}, plus one until the upstream terminates. */
     private final AtomicLong unfinished = new AtomicLong(1);
 
-    /** Events that were requested and have not arrived. Used only by the thread that delivers events. */
+    /** The outstanding upstream demand. Accessed only by the thread that delivers events. */
     private int requested = 1;
 
-    /** Set while no event is requested, until enough events are durable. */
+    /** Set while requests are suspended until enough events become durable. */
     private final AtomicBoolean isPaused = new AtomicBoolean();
 
     private FlowWrite(Maker<? super T> maker, StreamWriter writer, AtomicLong durable, CompletableEmitter done) {
@@ -69,7 +69,7 @@ public final class FlowWrite<T> implements FlowableSubscriber<T>, PendingEvent.O
         this.done = done;
     }
 
-    /** Writes the flow when somebody subscribes. */
+    /** Returns a {@link Completable} that writes the events on subscription. */
     public static <T> Completable of(
             Publisher<? extends T> events,
             Function<? super T, @Nullable String> routingKey,
@@ -78,7 +78,10 @@ public final class FlowWrite<T> implements FlowableSubscriber<T>, PendingEvent.O
         return of(events, routingKey, serializer, writer, new AtomicLong());
     }
 
-    /** The same, and counts the events that are durable. */
+    /**
+     * Returns a {@link Completable} that writes the events on subscription and counts durable events in
+     * {@code durable}.
+     */
     public static <T> Completable of(
             Publisher<? extends T> events,
             Function<? super T, @Nullable String> routingKey,
@@ -92,7 +95,7 @@ public final class FlowWrite<T> implements FlowableSubscriber<T>, PendingEvent.O
                 durable);
     }
 
-    /** Writes the events that {@code maker} makes of the flow, when somebody subscribes. */
+    /** Returns a {@link Completable} that, on subscription, converts each item with {@code maker} and writes it. */
     public static <T> Completable of(Publisher<? extends T> events, Maker<? super T> maker, StreamWriter writer) {
         return of(events, maker, writer, new AtomicLong());
     }
@@ -118,7 +121,7 @@ public final class FlowWrite<T> implements FlowableSubscriber<T>, PendingEvent.O
     public void onNext(T event) {
         Objects.requireNonNull(event);
         if (upstreamEnded) {
-            return; // one before could not be written, and the flow does not know yet
+            return; // an earlier item failed, and the cancellation has not reached the upstream yet
         }
         PendingEvent pending;
         try {
@@ -134,15 +137,18 @@ public final class FlowWrite<T> implements FlowableSubscriber<T>, PendingEvent.O
         requestMore((writer.maxBytes() - inFlight) / bytes);
     }
 
-    /** A small event counts as much as if {@link #MAX_IN_FLIGHT} events filled the bound. */
+    /**
+     * Returns an event's weight against the byte limit. Small events are rounded up so that at most
+     * {@link #MAX_IN_FLIGHT} fit.
+     */
     private long weight(long heldBytes) {
         return Math.max(heldBytes, writer.maxBytes() / MAX_IN_FLIGHT);
     }
 
     /**
-     * Called for each event that arrives.
+     * Replenishes the upstream demand. Called for each received event.
      *
-     * @param fitting how many more events fit into the bound if they are as large as this one
+     * @param fitting the number of additional events of the same size that fit within the limit
      */
     private void requestMore(long fitting) {
         requested--;
@@ -154,13 +160,13 @@ public final class FlowWrite<T> implements FlowableSubscriber<T>, PendingEvent.O
         } else if (requested == 0) {
             requested = 1;
             isPaused.set(true);
-            resume(); // in case that everything has become durable meanwhile
+            resume(); // all events may have become durable in the meantime
         }
     }
 
     /**
-     * Requests an event if the flow is paused and a part of the bound is free again. When that event arrives, it requests
-     * more.
+     * Requests one event if the flow is paused and enough capacity is free. That event's arrival triggers further
+     * requests.
      */
     private void resume() {
         long enough = writer.maxBytes() - writer.maxBytes() / RESUMING_PARTS;
@@ -185,7 +191,7 @@ public final class FlowWrite<T> implements FlowableSubscriber<T>, PendingEvent.O
         }
     }
 
-    /** Some operators complete although they were cancelled, so only the first end counts. */
+    /** Ignores repeated terminal signals, since some operators complete even after cancellation. */
     @Override
     public void onComplete() {
         if (!upstreamEnded) {

@@ -5,18 +5,19 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue of events from any thread to the loop. Events are linked to each other, so that queueing one allocates
- * nothing. Threads that offer events contend only with each other.
+ * A multi-producer queue that passes events to the event loop. Events are linked intrusively, so enqueueing does not
+ * allocate. Producer threads contend only with each other.
  */
 final class Inbox {
-    /** The newest event, linked to those before it. */
+    /** The most recently offered event, linked to older events. */
     private final AtomicReference<@Nullable PendingEvent> newest = new AtomicReference<>();
 
-    /** The oldest event that the loop has taken, linked to those after it. */
+    /** The oldest event claimed by the loop, linked to newer events. */
     private @Nullable PendingEvent oldest;
 
     /**
-     * Adds an event. True if it is the first since the loop last took all: then the loop has to be told. By any thread.
+     * Adds an event. Returns true if it is the first since the last {@link #takeNew}, in which case the caller must
+     * wake the loop. Thread-safe.
      */
     boolean offer(PendingEvent event) {
         PendingEvent before;
@@ -27,7 +28,7 @@ final class Inbox {
         return before == null;
     }
 
-    /** Removes the oldest event; null if there is none. */
+    /** Removes and returns the oldest event, or null if the queue is empty. */
     @Nullable
     PendingEvent poll() {
         PendingEvent event = oldest;
@@ -40,13 +41,13 @@ final class Inbox {
         return event;
     }
 
-    /** Takes all events that the loop has not taken. Returns the oldest, linked to those after it. By any thread. */
+    /** Claims all newly offered events and returns them as a linked list, oldest first. Thread-safe. */
     @Nullable
     PendingEvent takeNew() {
         return reversed(newest.getAndSet(null));
     }
 
-    /** Whether the loop has taken events that were not polled. */
+    /** Returns whether any claimed events have not been polled yet. */
     boolean hasRest() {
         return oldest != null;
     }

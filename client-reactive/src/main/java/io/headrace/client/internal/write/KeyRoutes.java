@@ -13,13 +13,13 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * Maps each part of the key space to its owner, such as a segment. A part includes its upper end: a position on the
- * border of two parts is in the lower one, as in all clients.
+ * Maps key ranges to their owners, such as segments. Upper bounds are inclusive: as in all clients, a position on a
+ * boundary belongs to the lower range.
  */
 public final class KeyRoutes<V> {
     private final NavigableMap<Double, V> byHigh = new TreeMap<>();
 
-    // The same as arrays, since there is a lookup for every event.
+    // Array-based copy of the map, because every event needs a lookup.
     private double[] highs = {};
     private List<V> inOrder = List.of();
 
@@ -34,17 +34,20 @@ public final class KeyRoutes<V> {
         int found = Arrays.binarySearch(highs, position);
         int index = found < 0 ? -found - 1 : found;
         if (index == highs.length) {
-            throw new ProtocolException("no segment holds the keys at " + position);
+            throw new ProtocolException("no segment covers key space position " + position);
         }
         return inOrder.get(index);
     }
 
-    /** All owners, each once. */
+    /** Returns the distinct owners. */
     public Collection<V> values() {
         return new LinkedHashSet<>(byHigh.values());
     }
 
-    /** Gives the parts of {@code old} to its successors. Each gets what lies within its own key range. */
+    /**
+     * Reassigns the ranges of {@code old} to its successors, each of which receives the intersection with its own key
+     * range.
+     */
     void replace(V old, List<StreamSegment> successors, Function<StreamSegment, V> valueOf) {
         List<Double> ends = new ArrayList<>();
         byHigh.forEach((high, value) -> {
@@ -62,7 +65,7 @@ public final class KeyRoutes<V> {
                 }
             }
             if (!byHigh.containsKey(high)) {
-                throw new ProtocolException("no successor holds the keys up to " + high + ": " + successors);
+                throw new ProtocolException("no successor covers the key range ending at " + high + ": " + successors);
             }
         }
         index();

@@ -31,25 +31,26 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Appends one event that is too large for a single append. It is written in pieces to a transient segment, which is
- * then merged into its parent, so that the event appears as a whole. After a failure everything is repeated with
- * another transient segment. A merge without an answer may have happened. So every merge sets the same attribute of the
- * parent, on the condition that it is not set, and only one can succeed. On the loop only.
+ * Appends an event that is too large for a single append. The event is written in pieces to a transient segment, which
+ * is then merged into its parent, so that the event appears atomically. Each retry uses a new transient segment.
+ *
+ * <p>A merge may succeed even if its response is lost. Every merge therefore sets the same parent attribute on the
+ * condition that it is absent, so only one can succeed. Confined to the event loop.
  */
 final class LargeAppend {
     private static final int PIECE_BYTES = EventFrames.MAX_EVENT;
 
-    /** Type of an {@link AttributeUpdate}. */
+    /** The {@link AttributeUpdate} type that sets an attribute only if it is absent. */
     private static final int ONLY_IF_ABSENT = 0;
 
-    /** Stands for an unknown length of the parent. */
+    /** Indicates that the parent's length is unknown. */
     private static final long UNKNOWN = -1;
 
     private final Resources resources;
     private final String parent;
     private final ByteBuf framed;
 
-    /** The attribute of the parent that says that it has the event. */
+    /** The parent attribute that marks the event as merged. */
     private final UUID mark = UUID.randomUUID();
 
     private boolean cancelled;
@@ -64,19 +65,22 @@ final class LargeAppend {
     }
 
     /**
-     * Succeeds with the length of the parent or {@link #UNKNOWN}; {@link SealedException} or {@link NotFoundException} if
-     * that takes nothing more.
+     * Appends the event and completes with the parent's length or {@link #UNKNOWN}. Fails with {@link SealedException}
+     * or {@link NotFoundException} if the parent is sealed or deleted.
      */
     Future<Long> run() {
         return resources.loop().retry(resources.options().deadline(), this::attempt);
     }
 
-    /** The program was told that the write failed. It may write the event again, and others after it. */
+    /**
+     * Cancels the append after the write was reported as failed, since the application may resend the event and write
+     * later ones.
+     */
     void cancel() {
         cancelled = true;
     }
 
-    /** If so, only the parent can tell whether it has the event. */
+    /** Returns whether a merge was requested. If so, only the parent's attribute shows whether the event was stored. */
     boolean hasAskedForMerge() {
         return hasAskedForMerge;
     }
@@ -112,11 +116,11 @@ final class LargeAppend {
                         return Future.succeededFuture(merged.newTargetWriteOffset());
                     }
                     if (reply instanceof NoSuchSegment) {
-                        // Merged before, or lost with its connection, or the parent itself is gone.
-                        return unlessDone(new UnavailableException("the transient segment was lost"));
+                        // The source was already merged or was lost with its connection, or the parent was deleted.
+                        return unlessDone(new UnavailableException("transient segment was lost"));
                     }
                     if (reply instanceof SegmentAttributeUpdated) {
-                        // An earlier attempt has done it, and its answer was lost.
+                        // An earlier attempt succeeded, but its response was lost.
                         delete(source);
                         return Future.succeededFuture(UNKNOWN);
                     }
@@ -133,7 +137,7 @@ final class LargeAppend {
         var unused = resources.stores().request(parent, (id, token) -> new DeleteSegment(id, source, token));
     }
 
-    /** Fails, unless the parent has the event: the answer to a merge may have been lost. */
+    /** Fails with {@code cause} unless the event is already merged, since a merge response may have been lost. */
     private Future<Long> unlessDone(HeadraceException cause) {
         return Segments.attribute(resources, parent, mark)
                 .compose(value -> value == AttributeUpdate.NO_VALUE
@@ -142,13 +146,13 @@ final class LargeAppend {
     }
 
     private HeadraceException refusal(Reply reply) {
-        // Such as for lack of memory.
+        // Generic errors, such as running out of memory, are retryable.
         return reply instanceof ErrorMessage
-                ? new UnavailableException("the store answered " + reply)
+                ? new UnavailableException("segment store returned " + reply)
                 : Stores.refusal(parent, reply);
     }
 
-    /** Fills one transient segment. */
+    /** Writes the event's pieces to one transient segment. */
     private final class Pieces implements SegmentAppender.Handler<BytesAt> {
         private final String segment;
         private final SegmentAppender<BytesAt> appender;
@@ -159,14 +163,18 @@ final class LargeAppend {
             this.appender = new SegmentAppender<>(resources, segment, writer, this);
         }
 
-        /** Succeeds with the name of the segment. */
+        /** Sends all pieces and completes with the segment name. */
         Future<String> send(Duration left) {
             int size = framed.readableBytes();
             for (int from = 0; from < size; from += PIECE_BYTES) {
                 appender.append(new BytesAt(from, framed.slice(from, Math.min(PIECE_BYTES, size - from)), 1));
             }
-            Loop.Cancellable deadline =
-                    resources.loop().after(left, () -> onFailed(new UnavailableException("no answer in time")));
+            Loop.Cancellable deadline = resources
+                    .loop()
+                    .after(
+                            left,
+                            () -> onFailed(
+                                    new UnavailableException("write to transient segment " + segment + " timed out")));
             return filled.future().onComplete(ended -> {
                 deadline.cancel();
                 appender.stop();
@@ -182,13 +190,15 @@ final class LargeAppend {
 
         @Override
         public void onConditionFailed(BytesAt piece) {
-            onFailed(new UnavailableException("the transient segment has another length than was written"));
+            onFailed(new UnavailableException("transient segment " + segment + " has an unexpected length"));
         }
 
-        /** It lives only as long as the connection over which it was made. */
+        /**
+         * Fails with a retryable error, since a transient segment lives only as long as the connection that created it.
+         */
         @Override
         public void onSealed(HeadraceException cause) {
-            onFailed(new UnavailableException("the transient segment was lost", cause));
+            onFailed(new UnavailableException("transient segment was lost", cause));
         }
 
         @Override

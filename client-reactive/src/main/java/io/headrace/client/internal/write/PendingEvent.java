@@ -9,19 +9,20 @@ import io.netty.buffer.ByteBuf;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/** An event, or a piece of a stream of bytes, that is not durable yet. */
+/** An event or byte stream piece that is not yet durable. */
 public final class PendingEvent {
-    /** Approximate memory for an event beside its bytes. */
+    /** The approximate memory overhead per event. */
     private static final int OVERHEAD_BYTES = 64;
 
     /**
-     * Is told once what became of the event: on the writer's loop or, if it is refused at once, on the writing thread.
+     * Receives the result of a write exactly once: on the writer's event loop, or on the calling thread if the event is
+     * rejected immediately.
      */
     public interface Outcome {
         /**
-         * The event is durable.
+         * Called when the event is durable.
          *
-         * @param heldBytes memory that it took, in bytes, above 0
+         * @param heldBytes the event's memory footprint in bytes; always positive
          */
         void durable(long heldBytes);
 
@@ -30,16 +31,16 @@ public final class PendingEvent {
 
     private final byte[] payload;
 
-    /** Whether it is stored with a header in front of it. */
+    /** Whether the payload is stored with an event header. */
     private final boolean framed;
 
     private final double position;
     private final Outcome outcome;
 
-    /** On the loop. */
+    /** Accessed only on the event loop. */
     private long acceptedNanos;
 
-    /** In the {@link Inbox}. */
+    /** The link used by {@link Inbox}. */
     private @Nullable PendingEvent next;
 
     private PendingEvent(byte[] payload, boolean framed, double position, Outcome outcome) {
@@ -49,14 +50,14 @@ public final class PendingEvent {
         this.outcome = outcome;
     }
 
-    /** An event; it may go anywhere if there is no routing key. */
+    /** Creates an event. Without a routing key, it is routed to a random segment. */
     public static PendingEvent of(@Nullable String routingKey, byte[] payload, Outcome outcome) {
         double position =
                 routingKey == null ? ThreadLocalRandom.current().nextDouble() : RoutingKeyHash.position(routingKey);
         return new PendingEvent(payload, true, position, outcome);
     }
 
-    /** A piece of a stream of bytes, of at most {@link EventFrames#MAX_EVENT} bytes, which is stored as it is. */
+    /** Creates a byte stream piece of at most {@link EventFrames#MAX_EVENT} bytes, which is stored without a header. */
     public static PendingEvent piece(byte[] bytes, Outcome outcome) {
         return new PendingEvent(bytes, false, 0, outcome);
     }
@@ -65,12 +66,12 @@ public final class PendingEvent {
         return payload;
     }
 
-    /** Where it belongs in the key space. */
+    /** Returns the event's position in the key space. */
     public double position() {
         return position;
     }
 
-    /** When the loop took it. */
+    /** Returns the {@link System#nanoTime} at which the event loop accepted the event. */
     public long acceptedNanos() {
         return acceptedNanos;
     }
@@ -83,7 +84,7 @@ public final class PendingEvent {
         next = to;
     }
 
-    /** What it was linked to. */
+    /** Clears the link and returns the previously linked event. */
     @Nullable
     PendingEvent unlink() {
         PendingEvent linked = next;
@@ -99,12 +100,12 @@ public final class PendingEvent {
         Loop.call(told -> told.failed(cause), outcome);
     }
 
-    /** Bytes in a segment. */
+    /** Returns the event's size in the segment. */
     long storedBytes() {
         return framed ? EventFrames.HEADER_BYTES + (long) payload.length : payload.length;
     }
 
-    /** Writes it as it is to be stored. */
+    /** Writes the event in its stored form. */
     void write(ByteBuf out) {
         if (framed) {
             EventFrames.write(out, payload);
@@ -113,7 +114,7 @@ public final class PendingEvent {
         }
     }
 
-    /** Bytes of memory. */
+    /** Returns the event's approximate memory footprint in bytes. */
     public long heldBytes() {
         return storedBytes() + OVERHEAD_BYTES;
     }

@@ -31,95 +31,94 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends to one segment in the name of one writer id: in order, and each append once. Connects when there is something
- * to append, and again when the connection is lost. Its {@link Handler} decides what to do when the segment takes nothing
- * more.
+ * Appends to one segment under one writer ID, in order and exactly once. Connects on demand and reconnects after a
+ * connection loss. The {@link Handler} decides how to proceed when the segment is sealed.
  *
- * <p>Events have numbers, which grow. On each new connection the store first tells the last number that it has of this
- * writer id. So what it has stored counts as durable, and only the rest is sent again, with the same numbers. From then
- * on the store refuses appends of this writer id on any other connection.
+ * <p>Events have increasing numbers. On each new connection, the segment store reports the last number stored for this
+ * writer ID. Appends up to that number are durable, and the rest are resent with their original numbers. The store then
+ * rejects appends for this writer ID on any other connection.
  *
  * <pre>
- *  IDLE ──ready, append──► CONNECTING ──connected──► SETTING_UP ──the handler agrees──► READY
- *   ▲                          │                         │                              │
- *   └────after a pause──── PAUSED ◄──────────────── connection lost ────────────────────┘
+ *  IDLE ──ensureReady, append──► CONNECTING ──connected──► SETTING_UP ──handler accepts──► READY
+ *   ▲                                │                         │                           │
+ *   └────────after backoff────── PAUSED ◄──────────────── connection lost ─────────────────┘
  *
  *  any ──disconnect, takeAll──► IDLE
- *  any ──sealed, refused, stop──► STOPPED ──takeAll──► IDLE
+ *  any ──sealed, rejected, stop──► STOPPED ──takeAll──► IDLE
  * </pre>
  *
- * <p>On the loop only.
+ * <p>Confined to the event loop.
  *
- * @param <A> what is appended
+ * @param <A> the append type
  */
 public final class SegmentAppender<A extends SegmentAppender.Append> implements StoreConnection.Exchange {
-    /** The last number of a writer id that has stored nothing; less than every number. */
+    /** The last event number of a writer ID with no stored events. Less than any valid number. */
     public static final long NO_NUMBER = AppendSetup.NEVER_WROTE;
 
     /**
-     * Nothing is sent while this many bytes are not acknowledged. So at most two of the largest appends are under way,
-     * also after a connection was lost.
+     * Sending pauses while this many bytes are unacknowledged. At most two maximum-size appends are therefore in
+     * flight, even after a reconnect.
      */
     private static final long MAX_BYTES_IN_FLIGHT = 2L * EventFrames.MAX_EVENT;
 
-    /** Something that the segment takes as a whole. */
+    /** A unit of data that is appended atomically. */
     public interface Append {
-        /** How many events it counts as, above 0. */
+        /** Returns the number of events, which must be positive. */
         int eventCount();
 
-        /** Size of its data. */
+        /** Returns the data size in bytes. */
         int bytes();
 
-        /** The frames to send; called again if they have to be sent again. */
+        /** Encodes the frames to send. Called again for each retransmission. */
         ByteBuf encode(ByteBufAllocator allocator, UUID writerId, long lastNumber, long requestId);
     }
 
-    /** Is told what happens. May call the appender at any time. */
+    /** Receives appender callbacks. Implementations may call back into the appender at any time. */
     public interface Handler<A> {
         /**
-         * The writer id is bound to a new connection. Appends follow when the result succeeds. If it fails, the
-         * connection counts as lost.
+         * Called when the writer ID is bound to a new connection. Appends resume when the returned future succeeds; a
+         * failure is treated as a connection loss.
          *
-         * @param lastNumber of all events that the segment has from this writer id
+         * @param lastNumber the last event number stored in the segment for this writer ID
          */
         default Future<Void> onSetUp(StoreConnection connection, long lastNumber) {
             return Future.succeededFuture();
         }
 
-        /** Called for each append, in order. */
+        /** Called for each append once it is durable, in order. */
         void onDurable(A append);
 
-        /** {@link #ready} may have another answer now, or something became durable. */
+        /** Called when appends have become durable or the result of {@link #ready} may have changed. */
         default void onProgress() {}
 
-        /** The segment has another length than a conditional append expected; nothing was stored. */
+        /** Called when a conditional append was not stored because the segment length did not match. */
         default void onConditionFailed(A append) {
-            onFailed(new ProtocolException("the store found a condition in an append without one"));
+            onFailed(new ProtocolException("segment store reported a failed condition for an unconditional append"));
         }
 
         /**
-         * The segment takes nothing any more; the appender has stopped.
+         * Called when the segment no longer accepts appends. The appender has stopped.
          *
-         * @param cause {@link SealedException}, or {@link NotFoundException} if the segment is gone
+         * @param cause a {@link SealedException}, or a {@link NotFoundException} if the segment was deleted
          */
         void onSealed(HeadraceException cause);
 
-        /** It is of no use to try again; the appender has stopped. */
+        /** Called after a non-retryable failure. The appender has stopped. */
         void onFailed(HeadraceException cause);
     }
 
     private enum State {
-        /** There is no connection, since there was nothing to append. */
+        /** Not connected, because no appends are pending. */
         IDLE,
-        /** Looks for the store that has the segment, and connects to it. */
+        /** Looking up the segment's owner and connecting to it. */
         CONNECTING,
-        /** Waits for the store to tell what it has stored, and for the handler to agree. */
+        /** Waiting for the store to report the last event number, and for the handler to accept it. */
         SETTING_UP,
-        /** Appends are sent. */
+        /** Connected and sending appends. */
         READY,
-        /** Waits before it connects again. */
+        /** Backing off before reconnecting. */
         PAUSED,
-        /** Sends nothing, whatever is appended. */
+        /** Stopped; appends are not sent. */
         STOPPED
     }
 
@@ -130,10 +129,10 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
     private final UUID writerId;
     private final Handler<A> handler;
 
-    /** Appends that were sent and not acknowledged. While there is no connection it is unknown whether they are stored. */
+    /** Sent but unacknowledged appends. Their outcome is unknown while disconnected. */
     private final Deque<Numbered<A>> sent = new ArrayDeque<>();
 
-    /** Appends that are not stored, behind those that were sent. */
+    /** Appends waiting to be sent, ordered after those in {@link #sent}. */
     private final Deque<Numbered<A>> unsent = new ArrayDeque<>();
 
     private final Backoff backoff = Loop.newBackoff();
@@ -142,10 +141,10 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
     private long lastNumber;
     private long writeOffset = -1;
 
-    /** Number of the connection or attempt to connect. What comes late from an earlier one is ignored. */
+    /** Identifies the current connection attempt. Late results from earlier attempts are ignored. */
     private int attempt;
 
-    // For one connection.
+    // Per-connection state.
     private @Nullable StoreConnection connection;
     private long requestId;
     private boolean awaitsWritable;
@@ -158,8 +157,8 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
     }
 
     /**
-     * Whether an append would be sent at once. If not, connects if necessary, and calls {@link Handler#onProgress} when that
-     * may have changed.
+     * Returns whether an append would be sent immediately. If not, connects if necessary and calls
+     * {@link Handler#onProgress} when the result may have changed.
      */
     public boolean ready() {
         if (state == State.IDLE) {
@@ -169,12 +168,12 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
         return to != null && unsent.isEmpty() && maySend(to);
     }
 
-    /** Lets the next event have the number behind this one, which must be above all before. */
+    /** Continues event numbering after {@code number}, which must exceed all previous numbers. */
     public void beginAfter(long number) {
         lastNumber = number;
     }
 
-    /** Appends as soon as that is possible. */
+    /** Queues an append and sends it as soon as possible. */
     public void append(A append) {
         lastNumber += append.eventCount();
         unsent.add(new Numbered<>(append, lastNumber));
@@ -185,33 +184,33 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
         }
     }
 
-    /** How many appends are not acknowledged. */
+    /** Returns the number of unacknowledged appends. */
     public int inFlight() {
         return sent.size() + unsent.size();
     }
 
-    /** Size of the appends that were sent and not acknowledged. */
+    /** Returns the total size of sent but unacknowledged appends. */
     long sentBytes() {
         return sentBytes;
     }
 
-    /** The first append that is not acknowledged; null if there is none. */
+    /** Returns the oldest unacknowledged append, or null if all are acknowledged. */
     public @Nullable A oldest() {
         Numbered<A> first = sent.isEmpty() ? unsent.peek() : sent.peek();
         return first == null ? null : first.append;
     }
 
-    /** How long the segment was when it last acknowledged something; -1 if it never did. */
+    /** Returns the segment length from the last acknowledgement, or -1 if none was received. */
     public long writeOffset() {
         return writeOffset;
     }
 
-    /** Whether it is unknown of some appends if they are stored, because the connection was lost. */
+    /** Returns whether a connection loss has left the outcome of some appends unknown. */
     public boolean isInDoubt() {
         return state != State.READY && !sent.isEmpty();
     }
 
-    /** Releases the connection until there is something to append; only while nothing is in flight. */
+    /** Releases the connection until the next append. Must not be called while appends are in flight. */
     public void disconnect() {
         StoreConnection from = connection;
         if (from != null) {
@@ -225,13 +224,15 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
         }
     }
 
-    /** Sends nothing more and listens to nothing more. */
+    /** Stops sending and ignores further responses. */
     public void stop() {
         disconnect();
         state = State.STOPPED;
     }
 
-    /** Disconnects, and gives up all appends that are not acknowledged, in their order. It can be used again then. */
+    /**
+     * Disconnects, then removes and returns all unacknowledged appends in order. The appender can be reused afterwards.
+     */
     public List<A> takeAll() {
         disconnect();
         state = State.IDLE;
@@ -249,7 +250,10 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
         await(resources.stores().connect(segment, use), this::setUp);
     }
 
-    /** Goes on with a result, unless the attempt is given up meanwhile. A failure counts as a lost connection. */
+    /**
+     * Passes the result of {@code step} to {@code next}, unless the attempt has been abandoned. A failure is treated as
+     * a connection loss.
+     */
     private <R> void await(Future<R> step, Consumer<R> next) {
         int current = attempt;
         step.onComplete(
@@ -283,7 +287,7 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
         }
     }
 
-    /** What was sent is not stored, and has to be sent again. */
+    /** Requeues sent appends that were not stored. */
     private void takeBack() {
         while (!sent.isEmpty()) {
             unsent.addFirst(sent.removeLast());
@@ -306,7 +310,7 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
         }
     }
 
-    /** If the next append has to wait, {@link #proceed} is called when that may have changed. */
+    /** Returns whether the next append can be sent. If not, {@link #proceed} is called when that may have changed. */
     private boolean maySend(StoreConnection to) {
         if (state != State.READY || sentBytes >= MAX_BYTES_IN_FLIGHT) {
             return false;
@@ -348,7 +352,7 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
             return;
         }
         if (state == State.READY) {
-            takeBack(); // answers come in order: what was not acknowledged before this one is not stored
+            takeBack(); // responses are ordered, so appends that are still unacknowledged were not stored
         }
         stop();
         if (cause instanceof SealedException || cause instanceof NotFoundException) {

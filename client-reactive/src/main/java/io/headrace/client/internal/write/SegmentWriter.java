@@ -22,28 +22,28 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the events for one segment in blocks. A block goes out as soon as there is something for it, unless enough
- * blocks are under way: then it fills until one of them is acknowledged. So a lone event leaves at once, and blocks grow
- * by themselves under load. On the loop only.
+ * Batches one segment's events into blocks. A block is sent immediately unless too many are in flight, in which case it
+ * keeps filling until one is acknowledged. A single event is therefore sent without delay, and blocks grow under load.
+ * Confined to the event loop.
  */
 public final class SegmentWriter implements SegmentAppender.Handler<SegmentWriter.Block> {
     private static final int BLOCK_BYTES = 256 << 10;
 
     /**
-     * A full block waits while the segment has this much in flight. That keeps a disk or a slow link busy, and is below the 16 MiB at
-     * which a store stops reading from a connection.
+     * Full blocks wait while this many bytes are in flight for the segment. The window is large enough to saturate a
+     * disk or slow link, and below the 16 MiB at which a segment store stops reading from a connection.
      */
     private static final int WINDOW_BYTES = 12 << 20;
 
-    /** How many blocks may be in flight before one that is not full waits for more events. */
+    /** The number of in-flight blocks at which a partial block waits for more events. */
     private static final int MAX_BLOCKS = 8;
 
-    /** The same for a block of less than {@link #SMALL_BYTES}. */
+    /** Like {@link #MAX_BLOCKS}, for blocks smaller than {@link #SMALL_BYTES}. */
     private static final int MAX_SMALL_BLOCKS = 2;
 
     private static final int SMALL_BYTES = 32 << 10;
 
-    /** Is told what becomes of the events. */
+    /** Receives write results. */
     public interface Owner {
         /** See {@link SegmentAppender.Handler#onSetUp}. */
         default Future<Void> onSetUp(long lastNumber) {
@@ -52,17 +52,17 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
 
         void onDurable(List<PendingEvent> events);
 
-        /** Called once after a series of calls of {@link #onDurable}. */
+        /** Called once after a series of {@link #onDurable} calls. */
         void onProgress();
 
-        /** The segment is sealed. Events that it did not take can be had from {@link #takeAll}. Called once. */
+        /** Called once when the segment is sealed. Unstored events are available from {@link #takeAll}. */
         void onSealed(SegmentWriter writer);
 
-        /** Nothing will become durable any more. */
+        /** Called when the writer has failed permanently. */
         void fail(HeadraceException cause);
     }
 
-    /** Events that are appended together. */
+    /** A batch of events that are appended together. */
     record Block(List<PendingEvent> events, int bytes) implements SegmentAppender.Append, Consumer<ByteBuf> {
         @Override
         public int eventCount() {
@@ -90,18 +90,18 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     private final Owner owner;
     private final SegmentAppender<Block> appender;
 
-    /** Events that are in no block yet. */
+    /** Events not yet assigned to a block. */
     private final Deque<PendingEvent> unsent = new ArrayDeque<>();
 
     private long unsentBytes;
 
-    /** Appends the first unsent event, which is too large for a block. Nothing else is appended meanwhile. */
+    /** Appends the first unsent event if it is too large for a block. Other appends wait until it completes. */
     private @Nullable LargeAppend large;
 
-    /** Length of the segment after the last large event; -1 if that is unknown. */
+    /** The segment length after the last large event, or -1 if unknown. */
     private long largeOffset = -1;
 
-    /** Whether the segment was deleted while it may have had the large event. */
+    /** Whether the segment was deleted while the outcome of a large event was unknown. */
     private boolean isLargeInDoubt;
 
     public SegmentWriter(Resources resources, long segmentId, String segment, UUID writerId, Owner owner) {
@@ -116,12 +116,12 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         return segmentId;
     }
 
-    /** How long the segment was when it last acknowledged something; -1 if it never did. */
+    /** Returns the segment length from the last acknowledgement, or -1 if none was received. */
     long writeOffset() {
         return Math.max(appender.writeOffset(), largeOffset);
     }
 
-    /** Lets the next event have the number behind this one. To be called only while it is idle. */
+    /** Continues event numbering after {@code number}. The writer must be idle. */
     public void beginAfter(long number) {
         appender.beginAfter(number);
     }
@@ -140,14 +140,14 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         return isLargeInDoubt || appender.isInDoubt();
     }
 
-    /** When its oldest event was accepted; now if it has none. */
+    /** Returns the time the oldest pending event was accepted, or the current time if no events are pending. */
     long oldestNanos() {
         Block block = appender.oldest();
         PendingEvent oldest = block == null ? unsent.peek() : block.events.get(0);
         return oldest == null ? System.nanoTime() : oldest.acceptedNanos();
     }
 
-    /** Takes away all events that are not durable, in their order. */
+    /** Removes and returns all pending events, in order. */
     List<PendingEvent> takeAll() {
         List<PendingEvent> all = new ArrayList<>();
         appender.takeAll().forEach(block -> all.addAll(block.events));
@@ -157,7 +157,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         return all;
     }
 
-    /** Sends nothing more and listens to nothing more. */
+    /** Stops sending and ignores further responses. */
     public void end() {
         if (large != null) {
             large.cancel();
@@ -166,12 +166,12 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         appender.stop();
     }
 
-    /** Releases the connection until there is something to send. */
+    /** Releases the connection until the next send. */
     void disconnect() {
         appender.disconnect();
     }
 
-    /** Sends as many blocks as may be under way. To be called after {@link #add}, once for many events. */
+    /** Sends as many blocks as the window allows. Call once after a series of {@link #add} calls. */
     public void pump() {
         resources.loop().check();
         while (large == null && mayBegin() && appender.ready()) {

@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one event for each subscription, and emits it when it is durable. This is a class of its own because there is
- * one for each event: the objects that general operators create would cost more than everything else done for an event.
+ * Writes one event per subscription and emits it once durable. Implemented directly because an instance is created per
+ * event, and the allocations of general-purpose operators would dominate the per-event cost.
  */
 public final class SingleWrite<T> extends Single<T> {
     private final StreamWriter writer;
@@ -28,7 +28,7 @@ public final class SingleWrite<T> extends Single<T> {
         this.serializer = serializer;
     }
 
-    /** An event for a writer; it may go to any segment if there is no routing key. */
+    /** Creates a write for one event. Without a routing key, the event may go to any segment. */
     public static <T> Single<T> of(
             StreamWriter writer, @Nullable String routingKey, T event, Serializer<T> serializer) {
         return RxJavaPlugins.onAssembly(new SingleWrite<>(writer, routingKey, event, serializer));
@@ -52,7 +52,7 @@ public final class SingleWrite<T> extends Single<T> {
         writer.offer(pending);
     }
 
-    /** The value is true once the observer must not be called any more. */
+    /** Forwards the result to the observer. The boolean value becomes true on termination or disposal. */
     private static final class Written<T> extends AtomicBoolean implements PendingEvent.Outcome, Disposable {
         private static final long serialVersionUID = 1L;
 

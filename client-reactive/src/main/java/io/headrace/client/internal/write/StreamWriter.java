@@ -28,11 +28,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the events of one stream to its segments. Any thread may offer events; all else happens on the loop.
+ * Routes a stream's events to its segments. Events may be offered from any thread; all other work runs on the event
+ * loop.
  *
- * <p>When a segment turns out to be sealed, its successors take its part of the key space, and what was not
- * acknowledged goes to them in its old order, before anything that comes later. A segment that succeeds several others
- * takes over the part of each one as soon as that is seen to be sealed. That is safe because no key is in two parts.
+ * <p>When a segment is sealed, its successors inherit its key range, and its unacknowledged events are resent to them
+ * in their original order, ahead of newer events. A merged segment inherits each predecessor's range as soon as that
+ * predecessor is found to be sealed. This is safe because the ranges are disjoint.
  */
 public final class StreamWriter implements SegmentWriter.Owner {
     private static final int MAX_EVENTS_PER_TURN = 4096;
@@ -46,7 +47,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
     private final Inbox offered = new Inbox();
     private final AtomicLong heldBytes = new AtomicLong();
 
-    /** Null while the segments are being asked for. */
+    /** Null until the segments have been fetched. */
     private @Nullable KeyRoutes<SegmentWriter> keySpace;
 
     private @Nullable Future<KeyRoutes<SegmentWriter>> asking;
@@ -55,28 +56,28 @@ public final class StreamWriter implements SegmentWriter.Owner {
     private final Deque<PendingEvent> withoutSegment = new ArrayDeque<>();
     private final Map<Long, SegmentWriter> writers = new HashMap<>();
 
-    /** Writers to which events were added in this turn. */
+    /** Writers that received events in this turn. */
     private final Set<SegmentWriter> touched = new LinkedHashSet<>();
 
-    /** The error for new events; null while events are taken. */
+    /** The error with which new events are rejected, or null while the writer is open. */
     private @Nullable HeadraceException end;
 
-    /** The error with which events were lost; null if none were. */
+    /** The error that failed pending events, or null if no events have failed. */
     private @Nullable HeadraceException failure;
 
     private Loop.@Nullable Cancellable watch;
 
-    /** Registered while something may be under way. */
+    /** Registered while events may be in flight. */
     private Loop.@Nullable Cancellable ending;
 
     private final List<Promise<Void>> whenDrained = new ArrayList<>();
 
-    /** A writer of the stream itself. */
+    /** Creates a non-transactional event writer. */
     public StreamWriter(Resources resources, StreamName stream, WriterOptions options) {
         this(resources, stream, WriteTarget.stream(resources, stream), options);
     }
 
-    /** A writer of a byte stream. */
+    /** Creates a byte stream writer. */
     public static StreamWriter ofBytes(Resources resources, StreamName stream, WriterOptions options) {
         return new StreamWriter(resources, stream, WriteTarget.bytes(resources, stream), options);
     }
@@ -89,7 +90,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
         this.options = options;
     }
 
-    /** Takes an event, or fails it if too many bytes are under way. */
+    /** Accepts an event, or fails it if it would exceed the in-flight limit. */
     public void offer(PendingEvent event) {
         OverloadedException refusal = refusal(event.heldBytes());
         if (refusal == null) {
@@ -99,16 +100,19 @@ public final class StreamWriter implements SegmentWriter.Owner {
         }
     }
 
-    /** The error if {@code bytes} more would exceed the bound; null if they fit. */
+    /** Returns an exception if {@code bytes} additional bytes would exceed the in-flight limit, otherwise null. */
     public @Nullable OverloadedException refusal(long bytes) {
         long held = heldBytes.get();
         return held == 0 || held + bytes <= options.maxBytesInFlight()
                 ? null
-                : new OverloadedException(held + " bytes for " + stream + " are under way, at most "
-                        + options.maxBytesInFlight() + " may be");
+                : new OverloadedException("in-flight limit of " + options.maxBytesInFlight() + " bytes for stream "
+                        + stream + " would be exceeded: " + held + " bytes already in flight");
     }
 
-    /** Takes an event without checking the bound: it was requested, or has been checked already. */
+    /**
+     * Accepts an event without checking the in-flight limit. The caller must have applied backpressure or checked the
+     * limit.
+     */
     public void offerUnchecked(PendingEvent event) {
         heldBytes.addAndGet(event.heldBytes());
         if (offered.offer(event) && !loop.execute(this::drain)) {
@@ -116,7 +120,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
         }
     }
 
-    /** Fails new events on behalf of the loop, which has ended. By any thread. */
+    /** Fails newly offered events after the event loop has closed. May be called from any thread. */
     private void refuseNew() {
         for (PendingEvent event = offered.takeNew(); event != null; ) {
             PendingEvent next = event.unlink();
@@ -131,8 +135,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
     }
 
     /**
-     * Closes the writer, which takes no more events. Completes when all earlier ones are durable, and fails if one was
-     * lost.
+     * Closes the writer to new events. Completes when all earlier events are durable, and fails if any of them failed.
      */
     public Completable close() {
         return loop.completable(() -> {
@@ -144,7 +147,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
                 return Future.failedFuture(failure);
             }
             if (end == null) {
-                end = new ClosedException("the writer of " + stream + " was closed");
+                end = new ClosedException("writer for stream " + stream + " is closed");
             }
             Promise<Void> drained = Promise.promise();
             whenDrained.add(drained);
@@ -153,12 +156,12 @@ public final class StreamWriter implements SegmentWriter.Owner {
         });
     }
 
-    /** Drops everything that is under way. */
+    /** Discards all pending events. */
     void discard() {
         loop.execute(() -> fail(target.ended()));
     }
 
-    /** Tells the controller a time; see {@link io.headrace.client.EventWriter#noteTime}. */
+    /** Reports a timestamp to the controller; see {@link io.headrace.client.EventWriter#noteTime}. */
     public Completable noteTime(long millis) {
         return loop.completable(() -> segments().compose(space -> {
             Map<Long, Long> position = new HashMap<>();
@@ -180,7 +183,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
         return asked;
     }
 
-    /** Begins with the current segments. Events that waited for them go first. */
+    /** Builds the routing table from the current segments and routes the waiting events first. */
     private KeyRoutes<SegmentWriter> begin(List<StreamSegment> current) {
         if (current.isEmpty()) {
             throw target.ended();
@@ -193,7 +196,10 @@ public final class StreamWriter implements SegmentWriter.Owner {
         return space;
     }
 
-    /** Takes the events that were offered, but only so many in a turn that the loop can do other work, too. False if it has stopped for that. */
+    /**
+     * Routes offered events, up to a per-turn limit that keeps the event loop responsive. Returns false if the limit
+     * was reached.
+     */
     private boolean drain() {
         long now = System.nanoTime();
         int taken = 0;
@@ -211,7 +217,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
             }
         }
         if (offered.hasRest() && !loop.execute(this::drain)) {
-            drain(); // there are no more turns
+            drain(); // the loop is closed, so drain synchronously
         }
         pumpTouched();
         armWatch();
@@ -257,15 +263,15 @@ public final class StreamWriter implements SegmentWriter.Owner {
     private void replace(SegmentWriter sealed, List<StreamSegment> successors) {
         KeyRoutes<SegmentWriter> space = keySpace;
         if (space == null || writers.remove(sealed.segmentId()) == null) {
-            return; // this writer has failed meanwhile
+            return; // this writer has already failed
         }
         if (successors.isEmpty() || sealed.isInDoubt()) {
             writers.put(sealed.segmentId(), sealed);
             fail(
                     successors.isEmpty()
                             ? target.ended()
-                            : new UnavailableException("it is unknown whether events for " + stream
-                                    + " were stored: the answer was lost, and their segment has been deleted since"));
+                            : new UnavailableException("cannot determine whether events were stored in stream " + stream
+                                    + ": the response was lost and the segment has since been deleted"));
             return;
         }
         space.replace(sealed, successors, segment -> writer(segment.id()));
@@ -304,10 +310,10 @@ public final class StreamWriter implements SegmentWriter.Owner {
         waiting.forEach(Promise::tryComplete);
     }
 
-    /** Fails all events that are not durable, and all that come later. */
+    /** Fails all pending and future events. */
     @Override
     public void fail(HeadraceException cause) {
-        end = Errors.after(cause, "the writer of " + stream);
+        end = Errors.after(cause, "writer for stream " + stream);
         failure = cause;
         List<PendingEvent> lost = new ArrayList<>(withoutSegment);
         withoutSegment.clear();
@@ -324,7 +330,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
         waiting.forEach(promise -> promise.tryFail(cause));
     }
 
-    /** Checks deadlines regularly while something is under way. */
+    /** Schedules the periodic timeout check while events are in flight. */
     private void armWatch() {
         if (watch == null && heldBytes.get() > 0) {
             if (ending == null) {
@@ -345,13 +351,14 @@ public final class StreamWriter implements SegmentWriter.Owner {
         }
         Duration age = Duration.ofNanos(System.nanoTime() - oldest);
         if (age.compareTo(options.deadline()) > 0) {
-            fail(new UnavailableException("an event for " + stream + " was not durable after " + options.deadline()));
+            fail(new UnavailableException(
+                    "write to stream " + stream + " was not acknowledged within " + options.deadline()));
         }
         armWatch();
         if (watch == null && ending != null) {
             ending.cancel();
             ending = null;
-            // A connection that was replaced is closed when nobody has it any more.
+            // Release the connections, since a retired connection cannot close while it is in use.
             writers.values().forEach(SegmentWriter::disconnect);
         }
     }

@@ -17,9 +17,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** An open transaction: its events, its end, and the pings that keep it open until then. */
+/** Writes the events of an open transaction and renews its lease until it completes. */
 public final class TransactionWriter {
-    /** What stands for "no time" on the wire. */
+    /** The wire value for an absent timestamp. */
     private static final long NO_TIME = Long.MIN_VALUE;
 
     private final Resources resources;
@@ -53,7 +53,7 @@ public final class TransactionWriter {
                 TransactionWriter::abandon);
     }
 
-    /** Takes up a transaction that was begun elsewhere. Its epoch, and so its segments, follow from its id. */
+    /** Resumes a transaction started elsewhere. Its epoch, and therefore its segments, are derived from its ID. */
     public static Single<TransactionWriter> resume(
             Resources resources, StreamName stream, UUID id, WriterOptions options) {
         TransactionCalls calls = new TransactionCalls(resources.controller());
@@ -68,7 +68,8 @@ public final class TransactionWriter {
     }
 
     /**
-     * @param unwanted is given the transaction if nobody waits for it any more; otherwise its pings would keep it open
+     * @param unwanted receives the transaction if the subscriber has been disposed; otherwise lease renewals would keep
+     *     it open
      */
     private static Single<TransactionWriter> opened(
             Resources resources, Supplier<Future<TransactionWriter>> open, Consumer<TransactionWriter> unwanted) {
@@ -96,14 +97,14 @@ public final class TransactionWriter {
         return events;
     }
 
-    /** Commits; {@code timeMillis} may be null. */
+    /** Commits the transaction. {@code timeMillis} may be null. */
     public Completable commit(@Nullable Long timeMillis) {
         return events.close().andThen(resources.loop().completable(() -> calls.commit(
                         stream, id, options.name(), timeMillis == null ? NO_TIME : timeMillis)
                 .onSuccess(done -> end())));
     }
 
-    /** See {@link Transaction#prepare}; {@code timeMillis} may be null. */
+    /** Prepares the transaction; see {@link Transaction#prepare}. {@code timeMillis} may be null. */
     public Completable prepare(String owner, long number, @Nullable Long timeMillis) {
         return events.close().andThen(resources.loop().completable(() -> calls.prepare(
                         stream,
@@ -123,8 +124,8 @@ public final class TransactionWriter {
     }
 
     /**
-     * Aborts the transaction if it is open. If that fails, the transaction ends with its lease. Only for transactions
-     * that nobody else uses.
+     * Aborts the transaction if it is open. If the abort fails, the transaction expires with its lease. Must not be
+     * used for transactions shared with other writers.
      */
     public void abandon() {
         resources.loop().execute(() -> {
@@ -155,7 +156,7 @@ public final class TransactionWriter {
         }
     }
 
-    /** Longer for long leases, but always short enough for several pings within one lease. */
+    /** Returns the lease renewal interval. It grows with the lease, but always allows at least two pings per lease. */
     static Duration pingInterval(Duration lease) {
         return Duration.ofMillis(Math.round(lease.toMillis() / Math.max(2, Math.sqrt(lease.toMillis() / 1000.0))));
     }

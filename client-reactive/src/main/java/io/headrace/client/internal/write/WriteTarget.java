@@ -14,19 +14,19 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.UUID;
 
-/** Where the events of a {@link StreamWriter} go: to the segments of a stream, or to those of a transaction beside them. */
+/** The destination of a {@link StreamWriter}: the segments of a stream or of a transaction. */
 interface WriteTarget {
 
-    /** The segments to begin with; none if it takes nothing. */
+    /** Fetches the initial segments. The result is empty if the target no longer accepts writes. */
     Future<List<StreamSegment>> segments();
 
-    /** Full name of the segment with this id. */
+    /** Returns the qualified name of the segment with the given ID. */
     String nameOf(long segmentId);
 
-    /** The successors of a sealed segment; none if everything has ended. */
+    /** Fetches the successors of a sealed segment. The result is empty if the target no longer accepts writes. */
     Future<List<StreamSegment>> successors(long segmentId);
 
-    /** The error for events that come after the end. */
+    /** Creates the exception for writes to a target that no longer accepts them. */
     HeadraceException ended();
 
     static WriteTarget stream(Resources resources, StreamName stream) {
@@ -50,14 +50,14 @@ interface WriteTarget {
 
             @Override
             public HeadraceException ended() {
-                return new SealedException("the stream " + stream + " is sealed");
+                return new SealedException("stream " + stream + " is sealed");
             }
         };
     }
 
     /**
-     * The one segment of a stream of bytes; {@link ConflictException} if the stream has more. When it is sealed, the
-     * stream has ended.
+     * Creates a target for the single segment of a byte stream, which ends when that segment is sealed. The segment
+     * lookup fails with {@link ConflictException} if the stream has several segments.
      */
     static WriteTarget bytes(Resources resources, StreamName stream) {
         WriteTarget whole = stream(resources, stream);
@@ -84,7 +84,10 @@ interface WriteTarget {
         };
     }
 
-    /** The segments of a transaction, which never change: when one is sealed or deleted, the transaction has ended. */
+    /**
+     * Creates a target for a transaction. Its segments never change, so a sealed or deleted segment means that the
+     * transaction is no longer open.
+     */
     static WriteTarget transaction(StreamName stream, UUID id, List<StreamSegment> segments) {
         return new WriteTarget() {
             @Override
@@ -104,7 +107,7 @@ interface WriteTarget {
 
             @Override
             public HeadraceException ended() {
-                return new ConflictException("the transaction " + id + " of " + stream + " has ended");
+                return new ConflictException("transaction " + id + " on stream " + stream + " is no longer open");
             }
         };
     }

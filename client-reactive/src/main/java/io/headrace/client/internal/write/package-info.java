@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Writing: from events that any thread offers to blocks on the wire. A {@link
- * io.headrace.client.internal.write.StreamWriter} and its writers, one for each segment, are on one loop; what they hold
- * is bounded by the writer's options. {@link io.headrace.client.internal.write.SegmentAppender} sends appends for other
- * packages, too. Nothing here may reorder two events of one key.
+ * The write path: accepts events from any thread and sends them as append blocks. A
+ * {@link io.headrace.client.internal.write.StreamWriter} and its per-segment writers are confined to one event loop,
+ * and their memory use is bounded by the writer options. Other packages also append through
+ * {@link io.headrace.client.internal.write.SegmentAppender}. Events with the same routing key must never be reordered.
  */
 @NullMarked
 package io.headrace.client.internal.write;

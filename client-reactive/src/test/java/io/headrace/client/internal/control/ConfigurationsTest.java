@@ -9,7 +9,7 @@ import io.headrace.codecs.control.StreamConfig;
 import org.junit.jupiter.api.Test;
 
 final class ConfigurationsTest {
-    /** The published client creates such streams, and the server splits their segments into two. */
+    /** The Pravega client creates such streams, and the server splits their segments in two. */
     @Test
     void aScaleFactorOfOneMeansTwo() {
         StreamConfig config = StreamConfig.newBuilder()

@@ -21,7 +21,7 @@ final class ControllerTest {
         vertx.close().toCompletionStage().toCompletableFuture().join();
     }
 
-    /** Without waiting for the deadline, because it may last until somebody deletes something. */
+    /** The call fails before its deadline, because the condition may persist until a user deletes resources. */
     @Test
     void aLackOfRoomIsToldWithItsReason() {
         HttpServer controller = vertx.createHttpServer()
@@ -34,7 +34,7 @@ final class ControllerTest {
             assertThatThrownBy(
                             () -> client.administration().createScope("scope").blockingGet())
                     .isInstanceOf(UnavailableException.class)
-                    .hasMessage("createScope: the controller answered RESOURCE_EXHAUSTED: full");
+                    .hasMessage("createScope: controller returned RESOURCE_EXHAUSTED: full");
         }
     }
 

@@ -24,7 +24,7 @@ import java.util.TreeMap;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 
-/** Bytes and texts are those of the published client. */
+/** Verifies that the binary and text formats match the Pravega client. */
 final class FormatsTest {
     private static final HexFormat HEX = HexFormat.of();
     private static final String SEGMENT = "sc/st/0.#epoch.0";
@@ -55,7 +55,7 @@ final class FormatsTest {
                 "000002" + "00" + "0000001b" + "01" + "0010" + "73632f73742f302e2365706f63682e30" + "fffffffffffffffe"
                         + "01" + "00000023" + "01" + "0010" + "73632f73742f302e2365706f63682e30"
                         + "bff0000000000000" + "bff0000000000000");
-        // Older clients wrote no ranges.
+        // Older clients did not write key ranges.
         assertThat(Position.fromBytes(HEX.parseHex(
                         "000001" + "00" + "00000015" + "01" + "0010" + "73632f73742f302e2365706f63682e30" + "4064")))
                 .isEqualTo(new Position(Map.of(SEGMENT, new Place(100, Optional.empty()))));
@@ -89,7 +89,7 @@ final class FormatsTest {
         assertThatThrownBy(() -> StreamCut.fromBytes(new byte[0])).isInstanceOf(IllegalArgumentException.class);
     }
 
-    /** What is short when it is packed need not be short. */
+    /** A small compressed value can expand to a very large one. */
     @Test
     void textsOfCutsAreBounded() throws Exception {
         SortedMap<Long, Long> offsets = new TreeMap<>();

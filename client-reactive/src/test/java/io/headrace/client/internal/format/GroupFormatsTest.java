@@ -45,7 +45,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Bytes and texts are those of the published client. */
+/** Verifies that the reader group formats match the Pravega client. */
 final class GroupFormatsTest {
     private static final HexFormat HEX = HexFormat.of();
     private static final String SEGMENT = "sc/st/0.#epoch.0";
@@ -113,7 +113,7 @@ final class GroupFormatsTest {
                 new UUID(0, 9),
                 3);
         assertThat(rewritten(other)).isEqualTo(other);
-        // Of before there were ids and generations.
+        // Legacy format without an ID or generation.
         assertThat(
                         GroupConfigFormat.read(
                                 bytes(
@@ -170,7 +170,7 @@ final class GroupFormatsTest {
                 new SetUpdating(true))) {
             state = state.apply(change);
             GroupState written = ((Replace) rewritten(new Replace(state))).state();
-            // Of segments that nobody needs any more nothing is written.
+            // Key ranges of unreferenced segments are not written.
             assertThat(state.ranges()).containsAllEntriesOf(written.ranges());
             assertThat(written.apply(new Replace(state))).isEqualTo(state);
             assertThat(List.of(
@@ -196,7 +196,7 @@ final class GroupFormatsTest {
         }
         Start start = new Start(state.config(), Map.of(SEGMENT, new Place(5, Optional.empty())), Map.of(SEGMENT, 9L));
         assertThat(rewritten(start)).isEqualTo(start);
-        // What the published client begins with has bytes of no meaning behind it.
+        // The Pravega client's initial record has trailing garbage.
         ByteBuf padded =
                 Unpooled.buffer().writeBytes(GroupRecordFormat.toBytes(start)).writeZero(40);
         assertThat(GroupRecordFormat.fromBytes(padded)).isEqualTo(start);

@@ -81,7 +81,7 @@ final class GroupStateTest {
         assertThat(state.lastRead()).containsEntry(A, 30L).doesNotContainKey(C);
     }
 
-    /** Ids are unique within a stream only. */
+    /** Segment IDs are unique only within a stream. */
     @Test
     void aSuccessorDoesNotStopWaitingForASegmentOfAnotherStream() {
         String ofOther = "scope/other/1.#epoch.0";
@@ -95,9 +95,11 @@ final class GroupStateTest {
         GroupRecord first = new CompleteSegment("r", A, Optional.empty(), merged);
         List<GroupRecord> records =
                 state.recordsFor(List.of(first, new CompleteSegment("r", ofOther, Optional.empty(), Map.of())));
-        assertThat(records).as("one state, however many changes there are").hasSize(1);
+        assertThat(records)
+                .as("multiple changes collapse into one state replacement")
+                .hasSize(1);
         assertThat(state.recordsFor(List.of(first)))
-                .as("what is harmless is written as it is")
+                .as("a change that does not affect other streams is written unmodified")
                 .containsExactly(first);
         apply(records.toArray(GroupRecord[]::new));
         assertThat(state.future()).containsExactly(Map.entry(C, new TreeSet<>(Set.of(1L))));
@@ -132,7 +134,7 @@ final class GroupStateTest {
         assertThat(state.segmentsOf("r")).containsExactly(Map.entry(A, 13L));
         apply(new SetPublished(true), new RemoveReader("s", Map.of()));
         assertThat(state.checkpoints().isComplete("c")).isTrue();
-        // What nobody had is part of it.
+        // The checkpoint includes unassigned segments.
         assertThat(state.checkpoints().last())
                 .isEqualTo(state.checkpoints().offsets().get("c"))
                 .containsEntry(A, 12L)
@@ -179,7 +181,7 @@ final class GroupStateTest {
     void whichCheckpointIsTheLastDoesNotDependOnItsAgeAlone() {
         apply(new AddReader("r"), new AcquireSegment("r", A), new CreateCheckpoint("c4"));
         apply(new ReleaseSegment("r", A, 11), new CreateCheckpoint("c3"), new RemoveReader("r", Map.of()));
-        // The published client comes to c3 first, and so does everybody.
+        // The Pravega client completes c3 first, and all clients must use the same order.
         assertThat(state.checkpoints().last())
                 .isEqualTo(state.checkpoints().offsets().get("c4"))
                 .isNotEqualTo(state.checkpoints().offsets().get("c3"));
@@ -214,7 +216,7 @@ final class GroupStateTest {
         state = GroupState.of(new Start(state.config(), Map.of(A, place(0), B, place(0), C, place(0)), Map.of()));
         apply(new AddReader("r"), new AcquireSegment("r", A), new AcquireSegment("r", B));
         apply(new AddReader("s"), new AcquireSegment("s", C));
-        // As they are: times, a second apart.
+        // Realistic distances: timestamps one second apart.
         apply(new UpdateDistance("r", 1_795_829_367_386L, Map.of()));
         apply(new UpdateDistance("s", 1_795_829_366_317L, Map.of()));
         assertThat(Balance.toRelease(state, "r")).isEmpty();

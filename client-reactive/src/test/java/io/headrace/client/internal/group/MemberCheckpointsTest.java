@@ -26,7 +26,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** A member with two segments, beside one that has none and so is to be given one. */
+/** Tests a member with two segments. A second member has none, so one segment is due for release. */
 final class MemberCheckpointsTest {
     private static final String A = "sc/st/0.#epoch.0";
     private static final String B = "sc/st/1.#epoch.0";
@@ -36,11 +36,11 @@ final class MemberCheckpointsTest {
     private final MemberCheckpoints checkpoints = new MemberCheckpoints(
             "r",
             reader,
-            (config, cut) -> Future.failedFuture("nothing is published"),
+            (config, cut) -> Future.failedFuture("unexpected cut publication"),
             state,
             new MemberAssignment("r", reader, state));
 
-    /** What both know of the group; writes take as long as the test wants. */
+    /** An in-memory group state whose write completion is controlled by the test. */
     private static final class State implements Shared<GroupState, GroupRecord> {
         private GroupState now = GroupState.of(new Start(
                 new GroupConfig(ReaderGroupConfiguration.of(StreamName.of("sc/st")), new UUID(1, 2), 0),
@@ -76,7 +76,7 @@ final class MemberCheckpointsTest {
         }
     }
 
-    /** One whose subscriber has dealt with all that it got. */
+    /** A reader whose subscriber has processed all emitted events. */
     private static final class Reader implements GroupMember.Reader {
         private final SortedMap<String, Place> places = new TreeMap<>(Map.of(A, place(10), B, place(20)));
         private final List<String> opened = new ArrayList<>();
@@ -127,12 +127,12 @@ final class MemberCheckpointsTest {
 
         @Override
         public void stopAll() {
-            throw new AssertionError("nothing was deleted");
+            throw new AssertionError("unexpected call to stopAll");
         }
 
         @Override
         public void onEndOfData() {
-            throw new AssertionError("there is more");
+            throw new AssertionError("unexpected end of data");
         }
 
         @Override
@@ -149,7 +149,7 @@ final class MemberCheckpointsTest {
         assertThat(state.now.unassigned()).containsOnlyKeys(given);
     }
 
-    /** Only who has a segment can say that it is complete, and that takes until it is known what follows it. */
+    /** Only a segment's owner can mark it complete, and only after its successors are resolved. */
     @Test
     void aSegmentThatWasReadToItsEndIsNotGivenAway() {
         String ended = nextToGive();
@@ -166,7 +166,7 @@ final class MemberCheckpointsTest {
         assertThat(state.now.unassigned()).isEmpty();
     }
 
-    /** What follows a segment is in no checkpoint that was asked for before. */
+    /** A checkpoint created before a segment completes would not contain the segment's successors. */
     @Test
     void aSegmentIsNotCompleteWhileAnotherCheckpointWaits() {
         String next = "sc/st/2.#epoch.1";
@@ -182,7 +182,10 @@ final class MemberCheckpointsTest {
         assertThat(state.now.unassigned()).containsOnlyKeys(next);
     }
 
-    /** Nor is a segment that is given away between the two, unless somebody else takes it in time. */
+    /**
+     * A segment released between two checkpoints would be missing from the second, unless another reader acquired it in
+     * time.
+     */
     @Test
     void noSegmentIsGivenAwayWhileAnotherCheckpointWaits() {
         String given = nextToGive();
@@ -195,7 +198,7 @@ final class MemberCheckpointsTest {
         assertThat(state.now.unassigned()).containsOnlyKeys(given);
     }
 
-    /** The reader emits nothing between the two, see {@link Barrier}. */
+    /** The reader emits no events between passing and writing a checkpoint; see {@link Barrier}. */
     @Test
     void aCheckpointIsNotOverBeforeItIsWritten() {
         Promise<Void> written = Promise.promise();
@@ -211,7 +214,10 @@ final class MemberCheckpointsTest {
         assertThat(state.now.checkpoints().nextFor("r")).isEmpty();
     }
 
-    /** Who leaves meanwhile tells how far it was in all that it has, or others would begin at the checkpoint. */
+    /**
+     * A reader that leaves during a release must report all its offsets, or other readers would resume from the
+     * checkpoint.
+     */
     @Test
     void aSegmentKeepsItsPlaceUntilItIsGivenAway() {
         String given = nextToGive();

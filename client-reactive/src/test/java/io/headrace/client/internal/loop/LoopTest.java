@@ -24,7 +24,7 @@ final class LoopTest {
     private final Loop loop = loops.all().get(0);
 
     @AfterEach
-    void end() {
+    void closeLoops() {
         loops.end().toCompletionStage().toCompletableFuture().join();
     }
 
@@ -43,10 +43,10 @@ final class LoopTest {
                 .test()
                 .awaitDone(PATIENCE, SECONDS)
                 .assertError(thrown);
-        loop.single(() -> Future.succeededFuture("it goes on"))
+        loop.single(() -> Future.succeededFuture("still running"))
                 .test()
                 .awaitDone(PATIENCE, SECONDS)
-                .assertResult("it goes on");
+                .assertResult("still running");
     }
 
     @Test
@@ -54,7 +54,7 @@ final class LoopTest {
         var waiting = loop.single(() -> Promise.promise().future()).test();
         loop.completable(Future::succeededFuture).blockingAwait();
         waiting.assertNotComplete();
-        end();
+        closeLoops();
         waiting.awaitDone(PATIENCE, SECONDS).assertError(ClosedException.class);
         loop.single(() -> Promise.promise().future())
                 .test()
@@ -73,7 +73,7 @@ final class LoopTest {
         });
         var waiting = never.test();
         loop.completable(Future::succeededFuture).blockingAwait();
-        end();
+        closeLoops();
         RxJavaPlugins.setErrorHandler(null);
         waiting.awaitDone(PATIENCE, SECONDS).assertError(ClosedException.class);
         assertThat(reported).extracting(Throwable::getCause).containsExactly(thrown);
@@ -100,14 +100,14 @@ final class LoopTest {
         loop.single(() -> loop.retry(
                         Loop.FOREVER,
                         left -> calls.incrementAndGet() < 3
-                                ? Future.<String>failedFuture(new UnavailableException("a test"))
+                                ? Future.<String>failedFuture(new UnavailableException("injected failure"))
                                 : Future.succeededFuture("done")))
                 .test()
                 .awaitDone(PATIENCE, SECONDS)
                 .assertValue("done");
         loop.single(() -> loop.retry(Loop.FOREVER, left -> {
                     calls.incrementAndGet();
-                    return Future.<String>failedFuture(new ClosedException("a test"));
+                    return Future.<String>failedFuture(new ClosedException("injected failure"));
                 }))
                 .test()
                 .awaitDone(PATIENCE, SECONDS)
@@ -115,7 +115,7 @@ final class LoopTest {
         assertThat(calls).hasValue(4);
     }
 
-    /** A member of a group leaves it so. */
+    /** Group members fail their subscriber from a shutdown hook in the same way. */
     @Test
     void aLoopEndsAlthoughASubscriberThrowsWhenItIsTold() {
         List<Throwable> reported = new CopyOnWriteArrayList<>();
@@ -136,12 +136,12 @@ final class LoopTest {
                     return Future.succeededFuture();
                 })
                 .blockingAwait();
-        end();
+        closeLoops();
         RxJavaPlugins.setErrorHandler(null);
         assertThat(reported).extracting(Throwable::getCause).containsExactly(thrown);
     }
 
-    /** Emits nothing. */
+    /** A subscription that never emits. */
     private static final class Silence extends LoopSubscription<String> {
         Silence(Loop loop, TestSubscriber<String> subscriber) {
             super(loop, subscriber);

@@ -54,7 +54,7 @@ final class EventSequenceTest {
         Future<Boolean> first = accept(1);
         Future<Boolean> second = accept(2);
         events.acknowledge(1);
-        events.fail(new UnavailableException("a test"));
+        events.fail(new UnavailableException("injected failure"));
         assertThat(first.result()).isTrue();
         assertThat(second.cause()).isInstanceOf(UnavailableException.class);
         assertThat(events.isDrained()).isTrue();

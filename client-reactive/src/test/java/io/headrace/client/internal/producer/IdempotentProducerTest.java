@@ -22,7 +22,7 @@ final class IdempotentProducerTest {
     private final Loops loops = Loops.start(1);
     private final Loop loop = loops.all().get(0);
 
-    /** Nobody is there. */
+    /** Targets an address with no server listening. */
     private final IdempotentProducer producer = new IdempotentProducer(
             Resources.on(
                     loop,

@@ -17,7 +17,7 @@ final class SegmentOrderTest {
         order.begin(0);
         assertThat(order.finish(0, List.of(successor(1, 0), successor(2, 0)))).hasSize(2);
         assertThat(order.takeRetired()).containsExactly(0L);
-        // Where the stream ends is a place, too.
+        // The final segments must remain in the position to mark the end of the stream.
         assertThat(order.finish(1, List.of())).isEmpty();
         assertThat(order.takeRetired()).isEmpty();
     }
@@ -34,7 +34,7 @@ final class SegmentOrderTest {
         assertThat(order.takeRetired()).containsExactly(1L, 2L);
     }
 
-    /** Who goes on at a position that has the first segment alone would come from there to the second, and read it again. */
+    /** A reader resuming from a position with only the predecessor would read the successor again. */
     @Test
     void aSegmentIsNotSettledBeforeThoseThatItTakesOverFrom() {
         order.begin(0);

@@ -19,12 +19,12 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 final class SuccessorSearchTest {
-    /** What takes over from a segment, by its id. */
+    /** Successors by segment ID. */
     private final Map<Long, List<Successor>> stream = new HashMap<>();
 
     private final List<Long> asked = new ArrayList<>();
 
-    /** Answers that are to come, each in a turn of its own. */
+    /** Pending responses, each delivered in a separate turn. */
     private final Deque<Runnable> answers = new ArrayDeque<>();
 
     private final SuccessorSearch search = new SuccessorSearch(this::ask);
@@ -46,7 +46,10 @@ final class SuccessorSearchTest {
         return new Successor(new StreamSegment(id, 0, 1), List.of(predecessors));
     }
 
-    /** Many segments are merged by twos. One of each two was read; the other one follows a segment that is being read. */
+    /**
+     * Many segments are merged in pairs. In each pair, one segment is fully read and the other succeeds a segment that
+     * is still being read.
+     */
     @Test
     void aSegmentOnTheWayToManyIsAskedAboutOnce() {
         int merged = 1_000;

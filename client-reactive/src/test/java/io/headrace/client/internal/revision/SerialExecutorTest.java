@@ -15,7 +15,7 @@ final class SerialExecutorTest {
 
     private final SerialExecutor calls = new SerialExecutor();
 
-    /** As changes of a state that turn out to be none. */
+    /** State updates that produce no changes complete synchronously like this. */
     @Test
     void whatEndsAtOnceDoesNotFillTheStack() {
         Promise<Integer> first = Promise.promise();

@@ -38,7 +38,7 @@ final class TableLayoutTest {
 
     @Test
     void thePrimaryPartSaysWhere() {
-        // "key1" is at 0.01; "00000001" as four bytes at 0.79
+        // "key1" hashes to 0.01, and the four bytes 0x00000001 hash to 0.79.
         assertThat(layout.partitionOf(bytes("key1")).id()).isZero();
         assertThat(layout.partitionOf(new byte[] {0, 0, 0, 1}).id()).isEqualTo(1);
     }
@@ -62,7 +62,7 @@ final class TableLayoutTest {
         assertThat(bounds.partitions()).hasSize(partitions);
     }
 
-    /** All segments answer before anything is emitted, so their pages are on the heap together. */
+    /** All segments must respond before the first item is emitted, so their pages are on the heap at the same time. */
     @Test
     void pagesAreAsLargeAsTheDemandAndTheMemoryAllow() {
         assertThat(TableScan.pageSize(1, 16, 0)).isEqualTo(1);

@@ -14,7 +14,7 @@ final class TokensTest {
     private int fetched;
     private final Tokens tokens = new Tokens(segment -> Future.succeededFuture("token " + ++fetched));
 
-    /** One segment loses its store while another one is about to ask its own. */
+    /** One segment loses its connection just before a request is sent for another segment. */
     @Test
     void aDoubtfulTokenCountsUntilThereIsAnother() {
         assertThat(tokens.ready(ONE).succeeded()).isTrue();

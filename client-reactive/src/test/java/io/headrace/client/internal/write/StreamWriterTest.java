@@ -35,7 +35,7 @@ final class StreamWriterTest {
     private static final StreamName STREAM = new StreamName("scope", "stream");
     private static final int ROUNDS = 20;
     private static final int THREADS = 3;
-    /** All are in memory, however long the end takes. */
+    /** Bounds memory use, since all offered events are retained until the loop closes. */
     private static final int MOST_OFFERED = 1_000_000;
 
     private final Loops loops = Loops.start(1);
@@ -43,7 +43,7 @@ final class StreamWriterTest {
 
     private final Resources resources = resources(loops);
 
-    /** Each time that the segments were asked for. On the loop. */
+    /** One promise per segment lookup. Accessed on the event loop. */
     private final List<Promise<List<StreamSegment>>> questions = new ArrayList<>();
 
     private final WriteTarget target = new WriteTarget() {
@@ -66,11 +66,11 @@ final class StreamWriterTest {
 
         @Override
         public HeadraceException ended() {
-            return new SealedException("it has ended");
+            return new SealedException("stream is sealed");
         }
     };
 
-    /** Nobody is there. */
+    /** Creates resources that target an address with no server listening. */
     private static Resources resources(Loops loops) {
         return Resources.on(
                 loops.all().get(0),
@@ -93,26 +93,28 @@ final class StreamWriterTest {
         onLoop(() -> questions.get(0).complete(List.of(new StreamSegment(0, 0, 1))));
         writer.offer(event(2, inOrder));
         onLoop(() -> questions.forEach(question -> question.tryComplete(List.of(new StreamSegment(0, 0, 1)))));
-        // Then they are told in the order in which they would have been sent.
+        // Discarding fails the events in the order they would have been sent.
         writer.discard();
         onLoop(() -> {});
         assertThat(inOrder).containsExactly(1, 2);
         noting.dispose();
     }
 
-    /** Otherwise a program that tries again as long as it may would never stop. */
+    /** Otherwise an application that retries all retryable errors would loop indefinitely. */
     @Test
     void itIsOfNoUseToTryAgainWithAWriterThatHasLostAnEvent() {
         StreamWriter writer = new StreamWriter(resources, STREAM, target, WriterOptions.defaults());
         List<HeadraceException> causes = new CopyOnWriteArrayList<>();
         writer.offer(failing(causes));
-        onLoop(() -> questions.get(0).fail(new UnavailableException("nobody is there")));
+        onLoop(() -> questions.get(0).fail(new UnavailableException("server unavailable")));
         writer.offer(failing(causes));
         onLoop(() -> {});
         assertThat(causes).extracting(HeadraceException::isRetryable).containsExactly(true, false);
     }
 
-    /** The loop takes 4,096 events in a turn, and here the turn of the closing ends with the last one that it has taken. */
+    /**
+     * The loop routes 4,096 events per turn. Here, the turn that runs the close ends exactly at the last claimed event.
+     */
     @Test
     void theClosingDoesNotOvertakeAnEventBehindManyOthers() {
         StreamWriter writer = new StreamWriter(resources, STREAM, target, WriterOptions.defaults());
@@ -203,7 +205,7 @@ final class StreamWriterTest {
         return PendingEvent.of("key", new byte[1], new PendingEvent.Outcome() {
             @Override
             public void durable(long heldBytes) {
-                throw new AssertionError("there is no store");
+                throw new AssertionError("unexpected acknowledgement without a segment store");
             }
 
             @Override

@@ -6,14 +6,16 @@ import io.headrace.connector.SharedClient;
 import java.time.Duration;
 import org.apache.flink.util.UserCodeClassLoader;
 
-/** The client of a job's sinks in this process. */
+/** Provides the client shared by a job's sinks in this process. */
 final class Clients {
-    /** Restarts follow each other closely, and a client has threads and connections. */
+    /** Avoids recreating the client's threads and connections when a task restarts. */
     private static final Duration IDLE = Duration.ofSeconds(10);
 
     private Clients() {}
 
-    /** A use of the client that ends at the latest with the job's classes. */
+    /**
+     * Acquires the shared client and registers a hook that closes idle clients when the job's class loader is released.
+     */
     static SharedClient of(ConnectionOptions connection, UserCodeClassLoader classes) {
         classes.registerReleaseHookIfAbsent("headrace-clients", SharedClient::closeUnused);
         return of(connection);

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes events that readers see at once: some of them twice after a failure. */
+/** Writes events without transactions. They are visible immediately and may be duplicated after a failure. */
 final class DirectOutput implements StreamOutput {
     private static final Logger LOG = LoggerFactory.getLogger(DirectOutput.class);
 
@@ -36,15 +36,21 @@ final class DirectOutput implements StreamOutput {
     public Optional<PreparedTransaction> prepare(@Nullable Instant time) {
         if (time != null && !time.equals(noted)) {
             noted = time;
-            // Readers' event time stands still meanwhile, but no event is lost.
+            // A failure delays the readers' watermark but loses no events.
             var unused = writer.noteTime(time)
-                    .subscribe(() -> {}, cause -> LOG.warn("Cannot note a time in {}: {}", stream, cause.getMessage()));
+                    .subscribe(
+                            () -> {},
+                            cause -> LOG.warn(
+                                    "Failed to report event time for stream {}: {}", stream, cause.getMessage()));
         }
         return Optional.empty();
     }
 
     @Override
     public void close() {
-        var unused = writer.close().subscribe(() -> {}, cause -> LOG.debug("Events for {} were lost", stream, cause));
+        var unused = writer.close()
+                .subscribe(
+                        () -> {},
+                        cause -> LOG.debug("Lost events while closing the writer for stream {}", stream, cause));
     }
 }

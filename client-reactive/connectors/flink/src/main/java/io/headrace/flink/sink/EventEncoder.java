@@ -7,11 +7,11 @@ import org.apache.flink.util.function.SerializableFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a sink makes of an element. It travels with the job.
+ * Maps an element to a payload, target stream and routing key. Serialized with the job.
  *
- * @param stream where elements go for which {@code streamOf} has no other stream
- * @param streamOf null if all go to the same
- * @param routingKey null if there are no keys; may return null for an element without
+ * @param stream the default stream
+ * @param streamOf selects an element's stream, or null to always use the default
+ * @param routingKey extracts an element's routing key, which may be null; null if keys are not used
  */
 public record EventEncoder<T>(
         SerializationSchema<T> serializer,

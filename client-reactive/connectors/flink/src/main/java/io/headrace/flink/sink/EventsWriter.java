@@ -21,7 +21,7 @@ import org.apache.flink.api.connector.sink2.WriterInitContext;
 import org.apache.flink.connector.base.DeliveryGuarantee;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the events of one subtask. Called by the task's thread only. */
+/** Writes one subtask's events. Confined to the task thread. */
 public final class EventsWriter<T>
         implements CommittingSinkWriter<T, PreparedTransaction>, StatefulSinkWriter<T, WrittenStream> {
     private final SinkOptions options;
@@ -32,15 +32,15 @@ public final class EventsWriter<T>
     private final InFlight inFlight;
     private final Map<String, StreamOutput> outputs = new HashMap<>();
 
-    /** By stream: those that were written in transactions since this start, or before the checkpoint that it goes on from. */
+    /** One cleaner per stream written transactionally, either in this attempt or before the restored checkpoint. */
     private final Map<String, FormerStarts> formerStarts = new HashMap<>();
 
     private @Nullable Instant time;
 
     /**
-     * Starts to write.
+     * Creates a writer.
      *
-     * @param state of the checkpoint to go on from; empty to begin anew
+     * @param state the restored checkpoint state, or empty for a fresh start
      * @throws IOException if the serializer cannot be opened
      */
     public EventsWriter(
@@ -54,11 +54,11 @@ public final class EventsWriter<T>
         try {
             encoder.serializer().open(context.asSerializationSchemaInitializationContext());
         } catch (Exception e) {
-            throw new IOException("the serializer of " + encoder.stream() + " cannot be opened", e);
+            throw new IOException("failed to open the serializer for stream " + encoder.stream(), e);
         }
         this.client = Clients.of(options.connection(), context.getUserCodeClassLoader());
         restore(state);
-        // Even without events: a former start may have left something.
+        // Open eagerly: a previous attempt may have left transactions to abort.
         outputs.put(encoder.stream(), open(encoder.stream()));
     }
 
@@ -66,7 +66,7 @@ public final class EventsWriter<T>
         Map<String, Set<String>> writers = new HashMap<>();
         for (WrittenStream written : state) {
             Set<String> ofStream = writers.computeIfAbsent(written.stream(), absent -> new HashSet<>());
-            // Under another name the job that took the savepoint may still be running.
+            // Ignore other sink names: the job that took the savepoint may still be running.
             if (name.isOfSameSink(written.writer())) {
                 ofStream.add(written.writer());
             }
@@ -82,8 +82,8 @@ public final class EventsWriter<T>
     public void write(T element, Context context) throws IOException, InterruptedException {
         byte[] event = encoder.serializer().serialize(element);
         if (event == null) {
-            throw new IOException("the serializer made nothing of an element for " + encoder.stream()
-                    + ": filter out what is not to be written");
+            throw new IOException("serializer returned null for stream " + encoder.stream()
+                    + "; filter out elements that should not be written");
         }
         outputs.computeIfAbsent(encoder.streamFor(element), this::open).write(encoder.keyFor(element), event);
     }
@@ -103,7 +103,7 @@ public final class EventsWriter<T>
     @Override
     public void writeWatermark(Watermark watermark) {
         boolean isTime = watermark.getTimestamp() != Long.MIN_VALUE && watermark.getTimestamp() != Long.MAX_VALUE;
-        // Only if all earlier events are durable when it is noted.
+        // A time may be reported only after all earlier events are durable, which NONE does not ensure.
         if (isTime && options.guarantee() != DeliveryGuarantee.NONE) {
             time = Instant.ofEpochMilli(watermark.getTimestamp());
         }
@@ -125,13 +125,16 @@ public final class EventsWriter<T>
         return prepared;
     }
 
-    /** All is prepared, so no event has to be kept. Only this is also called for the checkpoint after the last event. */
+    /**
+     * Snapshots the written streams and triggers orphan cleanup. No events are stored, since all are already prepared.
+     * Cleanup runs here because no other method is called for the checkpoint after the last event.
+     */
     @Override
     public List<WrittenStream> snapshotState(long checkpoint) {
         List<WrittenStream> state = new ArrayList<>();
         formerStarts.forEach((stream, former) -> {
             former.abortOnce();
-            // Each subtask knows the usual one.
+            // The default stream is part of every subtask's configuration.
             if (!stream.equals(encoder.stream())) {
                 state.addAll(former.toKeep());
             }

@@ -17,11 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What former starts of a subtask have left behind: transactions that they prepared for a checkpoint that never was complete. Nobody
- * would ever end them.
+ * Aborts orphaned transactions, which a previous attempt of a subtask prepared for a checkpoint that never completed.
+ * They would otherwise stay open indefinitely.
  *
- * <p>Those of complete checkpoints are committed when a job starts. Flink does not begin a checkpoint before all tasks have done
- * that. So what is left when the first one passes is left for ever.
+ * <p>Transactions of completed checkpoints are committed on restore, and Flink starts no checkpoint until all tasks
+ * have done so. Any transaction that remains at the first checkpoint is therefore an orphan.
  */
 final class FormerStarts {
     private static final Logger LOG = LoggerFactory.getLogger(FormerStarts.class);
@@ -40,14 +40,14 @@ final class FormerStarts {
     private final Administration administration;
     private final long startNanos = System.nanoTime();
 
-    /** The client's event loop ends {@link Phase#LOOKING}. */
+    /** Volatile because the transition out of {@link Phase#LOOKING} happens on the client's event loop. */
     private volatile Phase phase = Phase.DUE;
 
     /**
-     * Looks at one stream.
+     * Creates a cleaner for one stream.
      *
-     * @param restored writers of the same sink whose state this subtask has got. If the number of subtasks has changed, the one that
-     *     replaces them may not know this stream
+     * @param restored the writers of this sink whose state was restored to this subtask. After a parallelism change,
+     *     the subtask that replaces them may have no record of this stream.
      */
     FormerStarts(StreamName stream, WriterName name, Set<String> restored, HeadraceClient client) {
         this.stream = stream;
@@ -57,7 +57,9 @@ final class FormerStarts {
         this.administration = client.administration();
     }
 
-    /** Aborts them; to be called when a checkpoint passes. Does not wait, and does nothing once that has succeeded. */
+    /**
+     * Aborts orphaned transactions asynchronously. Called at each checkpoint; has no effect after the first success.
+     */
     void abortOnce() {
         if (phase != Phase.DUE) {
             return;
@@ -67,8 +69,8 @@ final class FormerStarts {
         var unused = transactions
                 .open()
                 .filter(open -> open.owner().filter(this::isFormer).isPresent() && isOlder(open, asked))
-                // Another job that has the same name by mistake is not to lose what it has just written. If the answer
-                // was too slow to tell, the next one will.
+                // Do not abort recent transactions of another job that accidentally uses the same name. If a slow
+                // response makes the age ambiguous, retry at the next checkpoint.
                 .concatMapSingle(open -> isOlder(open, up()) ? abort(open).toSingleDefault(true) : Single.just(false))
                 .reduce(true, Boolean::logicalAnd)
                 .flatMap(isAll -> isAll ? afterAll() : Single.just(Phase.DUE))
@@ -79,7 +81,10 @@ final class FormerStarts {
         return administration.streamExists(stream).map(exists -> exists ? Phase.DONE : Phase.STREAM_GONE);
     }
 
-    /** Who may have transactions in the stream if the job goes on from a checkpoint of now; nobody if it was deleted. */
+    /**
+     * Returns the writers that may own transactions after a restore from the current checkpoint, or an empty list if
+     * the stream was deleted.
+     */
     List<WrittenStream> toKeep() {
         Phase now = phase;
         if (now == Phase.STREAM_GONE) {
@@ -90,7 +95,7 @@ final class FormerStarts {
                 .toList();
     }
 
-    /** The subtask writes to the stream, so it exists, even if it did not before. */
+    /** Re-enables cleanup when the subtask writes to a stream that was previously missing. */
     void written() {
         if (phase == Phase.STREAM_GONE) {
             phase = Phase.DUE;
@@ -99,7 +104,7 @@ final class FormerStarts {
 
     private void failed(Throwable cause) {
         if (!TransactionOutput.isUnsupported(cause)) {
-            LOG.warn("Cannot end old transactions of {}", stream, cause);
+            LOG.warn("Failed to clean up orphaned transactions in stream {}", stream, cause);
         }
         phase = isPassing(cause) ? Phase.DUE : Phase.DONE;
     }
@@ -121,12 +126,12 @@ final class FormerStarts {
     }
 
     private Completable abort(OpenTransaction left) {
-        LOG.info("Aborting transaction {} of {}, whose checkpoint was never complete", left.id(), stream);
+        LOG.info("Aborting transaction {} in stream {} because its checkpoint never completed", left.id(), stream);
         return transactions.abort(left.id()).onErrorResumeNext(cause -> {
             if (isPassing(cause)) {
                 return Completable.error(cause);
             }
-            LOG.warn("Cannot abort transaction {} of {}", left.id(), stream, cause);
+            LOG.warn("Failed to abort transaction {} in stream {}", left.id(), stream, cause);
             return Completable.complete();
         });
     }

@@ -10,9 +10,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.flink.metrics.Counter;
 import org.apache.flink.metrics.groups.SinkWriterMetricGroup;
 
-/** The events of a subtask that are sent and not durable yet. They are bounded in bytes: the task waits when there are too many. */
+/** Tracks a subtask's unacknowledged events and blocks the task when they reach a byte limit. */
 final class InFlight {
-    /** What an event takes beside its bytes, about. */
+    /** Approximate memory overhead per event, in bytes. */
     private static final int OVERHEAD = 128;
 
     private final TaskThread task;
@@ -32,7 +32,10 @@ final class InFlight {
         metrics.setCurrentSendTimeGauge(() -> latestMillis);
     }
 
-    /** Sends an event as soon as there is room for it; one is always accepted. If that fails later, the task fails. */
+    /**
+     * Sends an event once there is capacity. One event is always allowed in flight. An asynchronous write failure fails
+     * the task.
+     */
     void send(Single<byte[]> write, String stream, int length) throws InterruptedException {
         long cost = (long) length + OVERHEAD;
         task.awaitUntil(() -> {
@@ -45,7 +48,7 @@ final class InFlight {
         write.subscribe(new Sent(stream, cost));
     }
 
-    /** Waits until all is durable. */
+    /** Waits until all sent events are durable. */
     void awaitDurable() throws InterruptedException {
         task.awaitUntil(() -> bytes.get() == 0);
     }
@@ -70,15 +73,16 @@ final class InFlight {
             task.progressed();
         }
 
-        /** Its bytes stay counted, so that no checkpoint takes it for durable. */
+        /** Fails the task. The event's bytes are not released, so no checkpoint can treat it as durable. */
         @Override
         public void onError(Throwable cause) {
             task.run(
                     () -> {
                         errors.inc();
-                        throw new IOException("an event for " + stream + " is lost: " + cause.getMessage(), cause);
+                        throw new IOException(
+                                "failed to write an event to stream " + stream + ": " + cause.getMessage(), cause);
                     },
-                    "Headrace: lost event");
+                    "Headrace: write failure");
         }
     }
 }

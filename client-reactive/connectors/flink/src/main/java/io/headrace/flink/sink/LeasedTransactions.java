@@ -7,7 +7,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Transactions that wait for their commit on a server that cannot prepare them. The client renews their leases until then. */
+/**
+ * Tracks transactions awaiting commit on a server that does not support prepared transactions. The client renews their
+ * leases until they complete.
+ */
 final class LeasedTransactions {
     private static final Logger LOG = LoggerFactory.getLogger(LeasedTransactions.class);
 
@@ -27,16 +30,20 @@ final class LeasedTransactions {
                                 release(transaction);
                             }
                         },
-                        cause -> LOG.debug("Nobody knows how far {} is", transaction.id(), cause));
+                        cause -> LOG.debug("Failed to get the status of transaction {}", transaction.id(), cause));
     }
 
-    /** Leaves them to whoever has the checkpoint. If nobody has, they end with their leases. */
+    /** Stops renewing the leases. The transactions expire unless a job restored from the checkpoint commits them. */
     void close() {
         waiting.forEach(LeasedTransactions::release);
         waiting.clear();
     }
 
     static void release(Transaction<byte[]> transaction) {
-        var unused = transaction.release().subscribe(() -> {}, cause -> LOG.debug("The client was closed", cause));
+        var unused = transaction
+                .release()
+                .subscribe(
+                        () -> {},
+                        cause -> LOG.debug("Failed to release transaction because the client is closed", cause));
     }
 }

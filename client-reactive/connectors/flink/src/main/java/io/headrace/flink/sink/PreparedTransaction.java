@@ -6,13 +6,13 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction that is committed when the checkpoint is complete that has it. Flink keeps it in checkpoints and savepoints.
+ * A transaction to commit when its checkpoint completes. Stored in checkpoints and savepoints.
  *
- * @param stream {@code scope/stream}
- * @param owner the writer that prepared it
- * @param number under which the stream remembers the commit for this owner, above 0; 0 if the server cannot prepare
- *     transactions, and this one ends with its lease
- * @param time later events of the writer are not older than this; null if nobody knows
+ * @param stream the stream name as {@code scope/stream}
+ * @param owner the name of the writer that prepared the transaction
+ * @param number the owner's positive sequence number, under which the stream records the commit; 0 if the server does
+ *     not support prepared transactions, in which case the transaction expires with its lease
+ * @param time a lower bound on the event time of the writer's later events, or null if unknown
  */
 public record PreparedTransaction(
         String stream,

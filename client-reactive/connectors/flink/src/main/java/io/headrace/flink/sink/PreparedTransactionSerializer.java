@@ -10,7 +10,7 @@ import java.time.Instant;
 import java.util.UUID;
 import org.apache.flink.core.io.SimpleVersionedSerializer;
 
-/** The form of {@link PreparedTransaction} in savepoints. All versions that were ever released have to stay readable. */
+/** Serializes {@link PreparedTransaction} for savepoints. All released format versions must remain readable. */
 public final class PreparedTransactionSerializer implements SimpleVersionedSerializer<PreparedTransaction> {
     private static final int VERSION = 1;
     private static final long NO_TIME = Long.MIN_VALUE;
@@ -38,9 +38,8 @@ public final class PreparedTransactionSerializer implements SimpleVersionedSeria
     @Override
     public PreparedTransaction deserialize(int version, byte[] serialized) throws IOException {
         if (version != VERSION) {
-            throw new IOException(
-                    "the savepoint was written by a newer version of the connector (transactions of version " + version
-                            + ", this one knows " + VERSION + "): use that one, or a newer one");
+            throw new IOException("savepoint was written by a newer version of the connector (transaction format "
+                    + version + ", supported " + VERSION + "); upgrade the connector");
         }
         try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(serialized))) {
             String stream = in.readUTF();

@@ -8,13 +8,13 @@ import java.time.Duration;
 import org.apache.flink.connector.base.DeliveryGuarantee;
 
 /**
- * Settings of a sink. They travel with the job.
+ * Sink options, serialized with the job.
  *
- * @param name begins the names of its writers; empty for one that is made of the job's
- * @param deadline how long an event may take to become durable before the job fails
- * @param lease how long a transaction outlives the process that began it, unless it is prepared
- * @param maxBytesInFlight bound on the events of a subtask that are not durable yet
- * @param failOnLostTransaction whether a job stops if events that it has to commit are gone
+ * @param name the prefix for writer names, or empty to derive it from the job
+ * @param deadline the maximum time for an event to become durable before the job fails
+ * @param lease how long an unprepared transaction stays open after its process exits
+ * @param maxBytesInFlight the limit on unacknowledged bytes per subtask
+ * @param failOnLostTransaction whether the job fails if a transaction is lost before the commit
  */
 public record SinkOptions(
         ConnectionOptions connection,
@@ -27,15 +27,20 @@ public record SinkOptions(
         implements Serializable {
     private static final int MAX_NAME = 200;
 
-    /** @throws IllegalArgumentException if a setting is out of bounds */
+    /**
+     * Validates the options.
+     *
+     * @throws IllegalArgumentException if an option is out of range
+     */
     public SinkOptions {
         if (name.length() > MAX_NAME) {
-            throw new IllegalArgumentException("the name of a sink has at most " + MAX_NAME + " characters");
+            throw new IllegalArgumentException(
+                    "sink name must be at most " + MAX_NAME + " characters long, got " + name.length());
         }
         var unused = new WriterOptions(name.isEmpty() ? "sink" : name, maxBytesInFlight, deadline, lease);
     }
 
-    /** Settings of a writer. The client need not bound what is in flight: that is done for all streams together. */
+    /** Returns writer options without an in-flight limit, because the sink enforces one limit across all streams. */
     WriterOptions forWriter(String writer, Duration itsLease) {
         return new WriterOptions(writer, Long.MAX_VALUE, deadline, itsLease);
     }

@@ -6,20 +6,20 @@ import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** How the events of a subtask get into one stream. */
+/** Writes a subtask's events to one stream. */
 interface StreamOutput {
 
-    /** Sends an event; waits while too much is in flight. */
+    /** Sends an event, blocking at the in-flight limit. */
     void write(@Nullable String routingKey, byte[] event) throws IOException, InterruptedException;
 
     /**
-     * Ends what belongs to a checkpoint, when all of it is durable.
+     * Prepares for a checkpoint. Called after the checkpoint's events are durable.
      *
-     * @param time later events are not older than this; null if nobody knows
-     * @return what has to be committed when the checkpoint is complete
+     * @param time a lower bound on the event time of later events, or null if unknown
+     * @return the transaction to commit when the checkpoint completes, if any
      */
     Optional<PreparedTransaction> prepare(@Nullable Instant time) throws IOException, InterruptedException;
 
-    /** Gives up what is not prepared. Does not wait. */
+    /** Abandons any unprepared writes. Does not block. */
     void close();
 }

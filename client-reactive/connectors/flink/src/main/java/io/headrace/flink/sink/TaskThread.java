@@ -12,20 +12,20 @@ import org.apache.flink.api.common.operators.MailboxExecutor;
 import org.apache.flink.util.function.ThrowingRunnable;
 
 /**
- * The thread of a task, which waits for what event loops do. Meanwhile it goes on handling its mail, since timers and other
- * operators need it.
+ * Lets the task thread wait for results from event loops. It yields to the mailbox while waiting, so that timers and
+ * other operators keep running.
  */
 final class TaskThread {
     private final MailboxExecutor mailbox;
 
-    /** Whether the next progress has to wake the thread: mail for each event would be too much. */
+    /** Whether the task thread needs a wakeup. Avoids the cost of a mailbox action per event. */
     private final AtomicBoolean isWaiting = new AtomicBoolean();
 
     TaskThread(MailboxExecutor mailbox) {
         this.mailbox = mailbox;
     }
 
-    /** Waits until a condition holds that other threads make true. They call {@link #progressed} then. */
+    /** Waits until the condition is true. Threads that affect the condition must call {@link #progressed}. */
     void awaitUntil(BooleanSupplier condition) throws InterruptedException {
         while (!condition.getAsBoolean()) {
             isWaiting.set(true);
@@ -39,7 +39,7 @@ final class TaskThread {
     /**
      * Waits for the result of a call.
      *
-     * @param what is being done, for the error
+     * @param what the operation, for the error message
      */
     <R> R await(Single<R> call, String what) throws IOException, InterruptedException {
         CompletableFuture<R> answer = call.toCompletionStage().toCompletableFuture();
@@ -49,25 +49,28 @@ final class TaskThread {
             return answer.get();
         } catch (ExecutionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
-            throw new IOException("cannot " + what + ": " + cause.getMessage(), cause);
+            throw new IOException("failed to " + what + ": " + cause.getMessage(), cause);
         } finally {
             answer.cancel(true);
         }
     }
 
-    /** Something has happened that the task may be waiting for. By any thread. */
+    /** Wakes up the task thread if it is waiting. Thread-safe. */
     void progressed() {
         if (isWaiting.get() && isWaiting.getAndSet(false)) {
             run(() -> {}, "Headrace: progress");
         }
     }
 
-    /** Runs a command in the task's thread, and fails the task if it fails; no effect when the task has ended. By any thread. */
+    /**
+     * Runs a command on the task thread; an exception fails the task. Has no effect after the task has terminated.
+     * Thread-safe.
+     */
     void run(ThrowingRunnable<? extends Exception> command, String description) {
         try {
             mailbox.execute(command, description);
         } catch (RejectedExecutionException e) {
-            // The task has ended, and with it whatever this was about.
+            // The task has terminated, so the command is obsolete.
         }
     }
 }

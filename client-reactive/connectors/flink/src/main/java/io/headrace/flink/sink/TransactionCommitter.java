@@ -23,24 +23,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Commits transactions when their checkpoint is complete, and again after a failure. Called by the task's thread, which waits:
- * the client tries for a minute to reach a server, and then Flink calls again.
+ * Commits transactions when their checkpoint completes, and again on recovery. Blocks the task thread. The client tries
+ * to reach a server for one minute, after which Flink retries the commit.
  */
 public final class TransactionCommitter implements Committer<PreparedTransaction> {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionCommitter.class);
 
     private final SinkOptions options;
-    /** Null until there is something to commit. */
+    /** Acquired on the first commit. */
     private @Nullable SharedClient client;
 
-    /** Until something is committed for the first time, transactions may be those of the checkpoint that the job goes on from. */
+    /** True until the first new commit. Until then, transactions may come from the restored checkpoint. */
     private boolean mayBeRestored = true;
 
     public TransactionCommitter(SinkOptions options) {
         this.options = options;
     }
 
-    /** What has become of a transaction. */
+    /** The outcome of a commit attempt. */
     private enum Outcome {
         COMMITTED,
         COMMITTED_BEFORE,
@@ -52,7 +52,10 @@ public final class TransactionCommitter implements Committer<PreparedTransaction
 
     private record Asked(CommitRequest<PreparedTransaction> request, CompletableFuture<Answer> answer) {}
 
-    /** Commits all at once: after a scaling, late commits that come one by one would each change the stream's segments. */
+    /**
+     * Commits all transactions concurrently. After scaling, sequential late commits would each replace the stream's
+     * segments.
+     */
     @Override
     public void commit(Collection<CommitRequest<PreparedTransaction>> requests)
             throws IOException, InterruptedException {
@@ -67,9 +70,9 @@ public final class TransactionCommitter implements Committer<PreparedTransaction
             signal(asked.request(), answer(asked), lost);
         }
         if (!lost.isEmpty()) {
-            throw new IOException(
-                    "the events of " + lost.size() + " transactions are lost: " + String.join("; ", lost)
-                            + ". To go on without them, set failOnLostTransaction(false), in SQL 'sink.lost-transaction' = 'ignore'");
+            throw new IOException(lost.size() + " transaction(s) were lost: " + String.join("; ", lost)
+                    + ". To continue without their events, set failOnLostTransaction(false) or, in SQL,"
+                    + " 'sink.lost-transaction' = 'ignore'");
         }
     }
 
@@ -79,7 +82,7 @@ public final class TransactionCommitter implements Committer<PreparedTransaction
         } catch (ExecutionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             throw new IOException(
-                    "cannot commit " + asked.request().getCommittable() + ": " + cause.getMessage(), cause);
+                    "failed to commit " + asked.request().getCommittable() + ": " + cause.getMessage(), cause);
         }
     }
 
@@ -89,16 +92,16 @@ public final class TransactionCommitter implements Committer<PreparedTransaction
             case COMMITTED -> mayBeRestored = false;
             case COMMITTED_BEFORE -> {
                 LOG.warn(
-                        "Transaction {} of {} was committed before, and is not written again. That is usual when a job goes on"
-                                + " from a checkpoint or savepoint. But if another job has gone on from the same one, both"
-                                + " write what comes after it, and the stream has that twice",
+                        "Transaction {} in stream {} was already committed; skipping it. This is"
+                                + " expected after restoring from a checkpoint or savepoint. However, if another"
+                                + " job was restored from the same state, subsequent events will be duplicated",
                         transaction.id(),
                         transaction.stream());
                 request.signalAlreadyCommitted();
             }
             case UNKNOWN -> {
                 LOG.warn(
-                        "Transaction {} of {} is not committed yet",
+                        "Transaction {} in stream {} is not committed yet; will retry",
                         transaction.id(),
                         transaction.stream(),
                         answer.cause());
@@ -106,12 +109,12 @@ public final class TransactionCommitter implements Committer<PreparedTransaction
             }
             case LOST -> {
                 Throwable cause = answer.cause();
-                String what = transaction.id() + " of " + transaction.stream() + " ("
+                String what = transaction.id() + " in stream " + transaction.stream() + " ("
                         + (cause == null ? "unknown" : cause.getMessage()) + ")";
                 if (options.failOnLostTransaction()) {
                     lost.add(what);
                 } else {
-                    LOG.error("The events of transaction {} are lost", what);
+                    LOG.error("Lost the events of transaction {}", what);
                     request.signalFailedWithKnownReason(new IOException(what, cause));
                 }
             }
@@ -127,7 +130,7 @@ public final class TransactionCommitter implements Committer<PreparedTransaction
                 .onErrorResumeNext(TransactionCommitter::failed);
     }
 
-    /** Emits whether it was not committed before. */
+    /** Commits a prepared transaction. Emits false if it was already committed. */
     private Single<Boolean> commitPrepared(PreparedTransaction transaction) {
         StreamTransactions transactions = client().client().transactions(StreamName.of(transaction.stream()));
         Single<Boolean> commit =
@@ -135,14 +138,15 @@ public final class TransactionCommitter implements Committer<PreparedTransaction
         if (!mayBeRestored) {
             return commit;
         }
-        // For a day the server answers a repeated commit like the first one, whose answer may have been lost.
+        // Check the state first. For one day, the server responds to a repeated commit as it did to the original, in
+        // case that response was lost.
         return transactions
                 .open()
                 .any(open -> open.isPrepared() && open.id().equals(transaction.id()))
                 .flatMap(wasWaiting -> commit.map(isCommitted -> wasWaiting && isCommitted));
     }
 
-    /** Resuming it is the way to commit a transaction of another process. */
+    /** Commits a leased transaction. It must be resumed first, because another process may have started it. */
     private Completable commitByLease(PreparedTransaction transaction) {
         return client().client()
                 .writer(

@@ -20,19 +20,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the events between two checkpoints in one transaction. Without events there is none.
+ * Writes the events between two checkpoints in one transaction, which is started by the first event.
  *
- * <p>It is prepared with the checkpoint, and then stays until it is committed. On a server that cannot prepare transactions it stays
- * only for as long as its lease is renewed, or lasts.
+ * <p>The transaction is prepared at the checkpoint and then stays open until it is committed. On servers that do not
+ * support prepared transactions, it stays open only until its lease expires.
  */
 final class TransactionOutput implements StreamOutput {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionOutput.class);
     private static final int MAX_EVENT = 8 << 20;
 
-    /** Of a transaction that will be prepared. If its process dies before, it is to end soon. */
+    /** The lease used until a transaction is prepared. Short, so that the transaction expires soon after a crash. */
     private static final Duration SHORT_LEASE = Duration.ofMinutes(1);
 
-    /** Routing keys for events without one, so that they use all segments. */
+    /** Synthetic routing keys that spread keyless events across segments. */
     private static final String[] ANY =
             IntStream.range(0, 64).mapToObj(String::valueOf).toArray(String[]::new);
 
@@ -45,7 +45,7 @@ final class TransactionOutput implements StreamOutput {
     private final StreamTransactions transactions;
     private final LeasedTransactions leased = new LeasedTransactions();
 
-    /** Null until the first event: then the server is asked what it can do. */
+    /** Created on the first event, after checking whether the server supports prepared transactions. */
     private @Nullable EventWriter<byte[]> writer;
 
     private boolean canPrepare;
@@ -72,12 +72,13 @@ final class TransactionOutput implements StreamOutput {
     @Override
     public void write(@Nullable String routingKey, byte[] event) throws IOException, InterruptedException {
         if (event.length > MAX_EVENT) {
-            throw new IOException("an event for " + stream + " has " + event.length + " bytes, but transactions take "
-                    + MAX_EVENT + " at most: make it smaller, or write at least once");
+            throw new IOException(
+                    "event of " + event.length + " bytes for stream " + stream + " exceeds the transactional limit of "
+                            + MAX_EVENT + " bytes; reduce the event size or use at-least-once delivery");
         }
         Transaction<byte[]> transaction = open;
         if (transaction == null) {
-            transaction = task.await(writer().begin(), "begin a transaction of " + stream);
+            transaction = task.await(writer().begin(), "begin a transaction in stream " + stream);
             open = transaction;
         }
         String key = routingKey == null ? ANY[next++ & (ANY.length - 1)] : routingKey;
@@ -87,10 +88,11 @@ final class TransactionOutput implements StreamOutput {
     private EventWriter<byte[]> writer() throws IOException, InterruptedException {
         EventWriter<byte[]> known = writer;
         if (known == null) {
-            canPrepare = task.await(canPrepare(), "look at the transactions of " + stream);
+            canPrepare = task.await(canPrepare(), "list transactions in stream " + stream);
             if (!canPrepare) {
                 LOG.warn(
-                        "The server keeps the transactions of {} for {} only: if the job is away for longer, events are lost",
+                        "Server does not support prepared transactions; events for stream {} will be"
+                                + " lost if the job is down for longer than {}",
                         stream,
                         options.lease());
             }
@@ -111,7 +113,7 @@ final class TransactionOutput implements StreamOutput {
                 .onErrorResumeNext(cause -> isUnsupported(cause) ? Single.just(false) : Single.error(cause));
     }
 
-    /** Whether the server does not know how to prepare transactions, nor to list them. */
+    /** Returns whether the error indicates that the server cannot prepare or list transactions. */
     static boolean isUnsupported(Throwable cause) {
         return cause instanceof RejectedException && cause.getCause() instanceof UnsupportedOperationException;
     }
@@ -127,7 +129,7 @@ final class TransactionOutput implements StreamOutput {
             number = ++lastNumber;
             task.await(
                     prepare(transaction, number, time).toSingleDefault(true),
-                    "prepare transaction " + transaction.id() + " of " + stream);
+                    "prepare transaction " + transaction.id() + " in stream " + stream);
         } else {
             leased.add(transaction);
         }

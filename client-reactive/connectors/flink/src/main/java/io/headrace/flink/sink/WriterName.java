@@ -7,21 +7,21 @@ import java.util.regex.Pattern;
 import org.apache.flink.api.connector.sink2.WriterInitContext;
 
 /**
- * The name of a writer, a new one for each start. So what it has written can be told from what others have, and from what the
- * same subtask wrote before a failure.
+ * A writer name that is unique per attempt. It distinguishes a subtask's writes from those of other subtasks and of its
+ * own previous attempts.
  *
- * @param sink the same after each restart of the job
- * @param subtask from 0 on
- * @param subtasks how many the sink has now
- * @param start tells the starts of the subtask apart
+ * @param sink the sink name, stable across job restarts
+ * @param subtask the zero-based subtask index
+ * @param subtasks the current sink parallelism
+ * @param start a random ID for this attempt
  */
 record WriterName(String sink, int subtask, int subtasks, String start) {
     private static final Pattern IN_SINK = Pattern.compile("\\.(\\d{1,9})\\.([0-9a-f]+)");
 
     /**
-     * A name for a writer that starts now.
+     * Creates a name for a new attempt.
      *
-     * @param sink empty if the user has not given one: then it is made of the ids of the job and the operator
+     * @param sink the configured sink name, or empty to derive it from the job and operator IDs
      */
     static WriterName of(String sink, WriterInitContext context) {
         String known = sink.isEmpty()
@@ -36,8 +36,8 @@ record WriterName(String sink, int subtask, int subtasks, String start) {
     }
 
     /**
-     * Whether another name is that of a former start of this subtask. If the sink had more subtasks then, each of the present ones
-     * takes the place of some.
+     * Returns whether the name belongs to a previous attempt of this subtask. If the parallelism was reduced, removed
+     * subtasks are distributed among the remaining ones.
      */
     boolean replaces(String other) {
         Matcher parts = partsOf(other);
@@ -46,7 +46,7 @@ record WriterName(String sink, int subtask, int subtasks, String start) {
                 && !parts.group(2).equals(start);
     }
 
-    /** Whether another name is that of any writer of this sink. */
+    /** Returns whether the name belongs to any writer of this sink. */
     boolean isOfSameSink(String other) {
         return partsOf(other).matches();
     }

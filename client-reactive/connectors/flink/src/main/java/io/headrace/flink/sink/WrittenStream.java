@@ -2,9 +2,10 @@
 package io.headrace.flink.sink;
 
 /**
- * What a checkpoint has of a writer: a stream beside the usual one in which it may prepare transactions before the next checkpoint.
+ * Checkpointed writer state: a non-default stream in which the writer may prepare transactions before the next
+ * checkpoint.
  *
- * @param stream {@code scope/stream}
- * @param writer the name under which it prepares them
+ * @param stream the stream name as {@code scope/stream}
+ * @param writer the writer name that owns the transactions
  */
 public record WrittenStream(String stream, String writer) {}

@@ -8,9 +8,9 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import org.apache.flink.core.io.SimpleVersionedSerializer;
 
-/** The form of {@link WrittenStream} in savepoints. All versions that were ever released have to stay readable. */
+/** Serializes {@link WrittenStream} for savepoints. All released format versions must remain readable. */
 public final class WrittenStreamSerializer implements SimpleVersionedSerializer<WrittenStream> {
-    /** Writers of version 1 kept nothing. That connector would take a 1 for a transaction. */
+    /** Starts at 2. The first connector version had no writer state and would misread version 1 as a transaction. */
     private static final int VERSION = 2;
 
     @Override
@@ -31,8 +31,8 @@ public final class WrittenStreamSerializer implements SimpleVersionedSerializer<
     @Override
     public WrittenStream deserialize(int version, byte[] serialized) throws IOException {
         if (version != VERSION) {
-            throw new IOException("the savepoint was written by a newer version of the connector (writers of version "
-                    + version + ", this one knows " + VERSION + "): use that one, or a newer one");
+            throw new IOException("savepoint was written by a newer version of the connector (writer state format "
+                    + version + ", supported " + VERSION + "); upgrade the connector");
         }
         try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(serialized))) {
             return new WrittenStream(in.readUTF(), in.readUTF());

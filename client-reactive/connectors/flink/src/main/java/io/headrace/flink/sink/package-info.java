@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * How a sink writes: {@link io.headrace.flink.HeadraceSink} is what programs see of it.
+ * Internal implementation of {@link io.headrace.flink.HeadraceSink}.
  *
- * <p>{@link io.headrace.flink.sink.EventsWriter} and {@link io.headrace.flink.sink.TransactionCommitter} run in the threads of
- * tasks. The client's event loops tell them what has become durable, by way of {@link io.headrace.flink.sink.TaskThread}.
+ * <p>{@link io.headrace.flink.sink.EventsWriter} and {@link io.headrace.flink.sink.TransactionCommitter} run on task
+ * threads. Acknowledgements arrive from the client's event loops through {@link io.headrace.flink.sink.TaskThread}.
  */
 @NullMarked
 package io.headrace.flink.sink;

@@ -8,12 +8,15 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** How many bytes a subtask has left to read in its segments, for metrics: up to date to some seconds. By any thread. */
+/**
+ * Tracks the unread bytes in a subtask's segments, for metrics. The value may be several seconds old and can be read
+ * from any thread.
+ */
 final class Backlog {
     static final long INTERVAL_SECONDS = 10;
     private static final int QUESTIONS_AT_ONCE = 16;
 
-    /** So that a subtask with thousands of segments asks more rarely. */
+    /** Lengthens the polling interval for subtasks with many segments. */
     private static final long MILLIS_PER_SEGMENT = 10;
 
     private final Administration administration;
@@ -28,7 +31,7 @@ final class Backlog {
         return bytes;
     }
 
-    /** Asks how long the segments are, if that was some time ago. Only one thread at a time may call this. */
+    /** Fetches the segment lengths if the polling interval has elapsed. Must not be called concurrently. */
     void update(Collection<SegmentSplit> open) {
         long now = System.nanoTime();
         if (now - nextNanos < 0) {

@@ -12,8 +12,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Where each stream is in a checkpoint, as a cut that all clients understand: put together from what the enumerator and all subtasks
- * have. Not thread-safe.
+ * Combines the enumerator's and subtasks' checkpoint positions into one stream cut per stream, usable by any client.
+ * Not thread-safe.
  */
 final class CheckpointCuts {
 
@@ -30,7 +30,11 @@ final class CheckpointCuts {
 
     private final SortedMap<Long, Parts> checkpoints = new TreeMap<>();
 
-    /** @param known what the enumerator's part of the checkpoint has */
+    /**
+     * Starts tracking a checkpoint.
+     *
+     * @param known the segments in the enumerator's snapshot
+     */
     void begin(long checkpoint, List<KnownSegment> known) {
         checkpoints.put(checkpoint, new Parts(known));
     }
@@ -48,7 +52,10 @@ final class CheckpointCuts {
         checkpoints.remove(checkpoint);
     }
 
-    /** The cuts of a complete checkpoint; none if some subtask has not told its places. */
+    /**
+     * Returns the stream cuts of a completed checkpoint, or an empty list if any subtask has not reported its
+     * positions.
+     */
     List<StreamCut> complete(long checkpoint, int subtasks) {
         Parts parts = checkpoints.get(checkpoint);
         checkpoints.headMap(checkpoint + 1).clear();
@@ -66,7 +73,7 @@ final class CheckpointCuts {
             }
         }
         for (KnownSegment one : parts.known) {
-            // One that waits for its predecessors is left out: they stand for it.
+            // A segment with unfinished predecessors is omitted, because they cover its key range.
             if (!one.split().isFinished() && finished.containsAll(one.predecessors())) {
                 begun.add(one.split().splitId());
                 places.put(one.split().splitId(), one.split().offset());

@@ -13,10 +13,10 @@ import org.apache.flink.metrics.groups.SourceReaderMetricGroup;
 import org.apache.flink.util.Collector;
 import org.jspecify.annotations.Nullable;
 
-/** Makes records from events, in the thread of the task. */
+/** Deserializes events and emits the records. Runs on the task thread. */
 final class EventEmitter<T> implements RecordEmitter<Event<byte[]>, T, SegmentState> {
 
-    /** The records of one event. They are passed on only afterwards, so that errors of the job are not taken for the deserializer's. */
+    /** Buffers one event's records, so that downstream exceptions are not reported as deserialization errors. */
     private static final class Records<T> implements Collector<T> {
         private final List<T> all = new ArrayList<>();
 
@@ -29,7 +29,7 @@ final class EventEmitter<T> implements RecordEmitter<Event<byte[]>, T, SegmentSt
 
         @Override
         public void close() {
-            // Nobody calls this.
+            // Never called.
         }
     }
 
@@ -52,7 +52,7 @@ final class EventEmitter<T> implements RecordEmitter<Event<byte[]>, T, SegmentSt
             deserializer.deserialize(state.describe(event), records);
         } catch (IOException | RuntimeException e) {
             errors.inc();
-            throw new IOException("the event at " + event.pointer() + " cannot be read by the deserializer: " + e, e);
+            throw new IOException("the event at " + event.pointer() + " could not be deserialized: " + e, e);
         }
         records.all.forEach(output::collect);
         state.pass(event);

@@ -9,20 +9,20 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscriber;
 import org.reactivestreams.Subscription;
 
-/** Hands a few items over from the client's event loop to a thread that waits for them. */
+/** Passes items from the client's event loop to a blocking consumer thread. */
 final class Incoming<T> implements Subscriber<T> {
-    /** So that the loop has something to do while the thread is busy. Each item is bounded by the client. */
+    /** Keeps the event loop fetching while the consumer is busy. The client bounds the size of each item. */
     private static final int AHEAD = 4;
 
     /**
-     * What the thread gets next.
+     * A queue entry.
      *
-     * @param item null if it was only woken up
-     * @param failure null if there is none
+     * @param item the item, or null for a wakeup or failure
+     * @param failure the upstream error, or null
      */
     private record Message<T>(@Nullable T item, @Nullable Throwable failure) {}
 
-    /** Has what was requested, and a message for each time that the thread was woken up. */
+    /** Holds the requested items plus one entry per wakeup. */
     private final BlockingQueue<Message<T>> messages = new LinkedBlockingQueue<>();
 
     private volatile @Nullable Subscription subscription;
@@ -45,10 +45,10 @@ final class Incoming<T> implements Subscriber<T> {
 
     @Override
     public void onComplete() {
-        onError(new IllegalStateException("reading has ended"));
+        onError(new IllegalStateException("segment reader completed unexpectedly"));
     }
 
-    /** Waits for the next item; null if none came in time, {@link #wakeUp} was called, or the thread interrupted. */
+    /** Waits for the next item. Returns null on timeout, interrupt or {@link #wakeUp}. */
     @Nullable
     T take(long seconds) throws IOException {
         Message<T> next;
@@ -62,7 +62,7 @@ final class Incoming<T> implements Subscriber<T> {
             return null;
         }
         if (next.failure != null) {
-            throw new IOException("reading has failed: " + next.failure.getMessage(), next.failure);
+            throw new IOException("failed to read events: " + next.failure.getMessage(), next.failure);
         }
         Subscription begun = subscription;
         if (next.item != null && begun != null) {

@@ -11,19 +11,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets an enumerator have the job's next checkpoint early. Flink's API for sources cannot, so this is the one class that uses Flink's
- * internals. If a version has others, the job goes on, and checkpoints come at their usual times. In the enumerator's thread.
+ * Triggers early checkpoints for the enumerator. Flink's source API does not support this, so this class uses Flink
+ * internals; no other class does. With an incompatible Flink version, the job falls back to regular checkpoints.
+ * Confined to the enumerator thread.
  */
 final class JobCheckpoints {
     private static final Logger LOG = LoggerFactory.getLogger(JobCheckpoints.class);
 
-    /** Null if the job takes no checkpoints, or that is unknown. */
+    /** Null if checkpointing is disabled or the coordinator is inaccessible. */
     private @Nullable CheckpointCoordinator coordinator;
 
     private boolean areDisabled;
     private CompletableFuture<?> triggered = CompletableFuture.completedFuture(null);
 
-    /** @param context of an enumerator that has started */
+    /** Looks up the checkpoint coordinator. The enumerator must have been started. */
     JobCheckpoints(SplitEnumeratorContext<?> context) {
         try {
             Method getter = context.getClass().getDeclaredMethod("getCoordinatorContext");
@@ -39,20 +40,25 @@ final class JobCheckpoints {
 
     private static void warn(Throwable cause) {
         LOG.warn(
-                "This version of Flink cannot be asked for a checkpoint, so merged segments wait for the next one",
+                "Cannot trigger checkpoints with this Flink version; merged segments will wait for the"
+                        + " next periodic checkpoint",
                 cause);
     }
 
-    /** Whether the job is known to take none. In doubt they are waited for, since the order of events depends on that. */
+    /**
+     * Returns whether checkpointing is known to be disabled. Returns false if unknown, because event ordering depends
+     * on waiting for checkpoints.
+     */
     boolean areDisabled() {
         return areDisabled;
     }
 
     /**
-     * Brings the next checkpoint forward. It counts as a periodic one, so Flink keeps the job's minimum pause and its limit on concurrent
-     * checkpoints, and takes none while the job is being stopped.
+     * Triggers the next checkpoint early. It is marked as periodic, so Flink honors the minimum pause and the
+     * concurrency limit, and skips it while the job is stopping.
      *
-     * @return false if there is nobody to ask, the one that was triggered before has not ended, or the job does not run
+     * @return false if the coordinator is unavailable, the previously triggered checkpoint is in progress, or the job
+     *     is not running
      */
     boolean trigger() {
         try {

@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a checkpoint of the enumerator has of a segment that no subtask reads.
+ * The enumerator's checkpointed state for a segment that is not being read.
  *
- * @param split how far it was read
- * @param predecessors segments that have to be finished first, as far as they are not finished for good
- * @param successors of a finished segment; empty if nobody has asked for them yet
+ * @param split the read position
+ * @param predecessors the segments that must finish first, excluding those that are permanently finished
+ * @param successors the successors of a finished segment, or empty if not yet looked up
  */
 public record KnownSegment(SegmentSplit split, List<String> predecessors, Optional<List<String>> successors) {
     public KnownSegment {

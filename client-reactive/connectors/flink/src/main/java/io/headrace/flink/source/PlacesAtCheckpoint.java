@@ -5,10 +5,10 @@ import java.util.Map;
 import org.apache.flink.api.connector.source.SourceEvent;
 
 /**
- * How far a subtask is in a checkpoint. Only for the log: it may be lost.
+ * Reports a subtask's positions at a checkpoint. Used to build the logged stream cuts; delivery is not guaranteed.
  *
- * @param open offsets of the segments that it reads, by full name
- * @param finished lengths of those that it has finished
+ * @param open the offsets of segments being read, by qualified name
+ * @param finished the lengths of finished segments, by qualified name
  */
 record PlacesAtCheckpoint(long checkpoint, Map<String, Long> open, Map<String, Long> finished) implements SourceEvent {
     private static final long serialVersionUID = 1L;

@@ -21,7 +21,7 @@ import org.apache.flink.metrics.Counter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Fetches all segments of a subtask, in a thread that Flink has for it. */
+/** Fetches events from all of a subtask's segments. Runs on Flink's fetcher thread. */
 final class SegmentFetch implements SplitReader<Event<byte[]>, SegmentSplit> {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentFetch.class);
 
@@ -33,7 +33,7 @@ final class SegmentFetch implements SplitReader<Event<byte[]>, SegmentSplit> {
     private final SegmentReader<byte[]> reader;
     private final Incoming<SegmentEvent<byte[]>> incoming = new Incoming<>();
 
-    /** Where each segment is: the next event begins there, unless it was deleted. */
+    /** The expected offset of the next event in each segment, barring truncation. */
     private final Map<String, SegmentSplit> splits = new HashMap<>();
 
     SegmentFetch(
@@ -102,24 +102,25 @@ final class SegmentFetch implements SplitReader<Event<byte[]>, SegmentSplit> {
         return SegmentRecords.endOf(split.splitId());
     }
 
-    /** Retention was faster than the job. */
+    /** Handles data that retention deleted before it was read. */
     private SegmentRecords skip(SegmentSplit split, long startOffset) throws IOException {
         boolean isGone = startOffset < 0;
         if (isGone
                 && StreamSearch.isDeleted(client.administration(), streamOf(split), SegmentNames.id(split.splitId()))) {
             throw new IOException(StreamSearch.deleted(streamOf(split).toString()));
         }
-        // The server does not remember how long a segment was. Only a job that ends within it knows what it misses.
+        // The server does not keep the length of a deleted segment, so the loss is known only if the split has an end
+        // offset.
         long end = isGone ? split.end() : Math.min(startOffset, split.end());
         boolean isKnown = end != Long.MAX_VALUE;
         long bytes = isKnown ? Math.max(0, end - split.offset()) : 0;
-        String loss = "data of " + streamOf(split) + " was deleted before the job has read it: "
-                + (isKnown ? bytes + " bytes of the segment " : "the whole segment ") + split.splitId() + " from "
-                + split.offset() + " on";
+        String loss = "data in stream " + streamOf(split) + " was deleted before the job read it: "
+                + (isKnown ? bytes + " bytes of segment " : "all of segment ") + split.splitId() + " from offset "
+                + split.offset();
         if (failOnDataLoss) {
             throw new IOException(loss + ADVICE);
         }
-        LOG.warn("Going on with what is left, as failOnDataLoss(false) says; {}", loss);
+        LOG.warn("Skipping missing data because failOnDataLoss is false; {}", loss);
         truncatedBytes.inc(bytes);
         if (isGone) {
             truncatedSegments.inc();
@@ -132,7 +133,8 @@ final class SegmentFetch implements SplitReader<Event<byte[]>, SegmentSplit> {
     }
 
     private static final String ADVICE =
-            ". Keep data for longer, or set failOnDataLoss(false), in SQL 'scan.truncated' = 'skip', to go on with what is left";
+            ". Increase retention, or skip missing data with failOnDataLoss(false) or, in SQL,"
+                    + " 'scan.truncated' = 'skip'";
 
     @Override
     public void wakeUp() {

@@ -21,29 +21,31 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who reads which segment, so that each event is read once, and after those that its key had before. Readers are subtasks, by their
- * numbers.
+ * Tracks segment assignments so that each event is read exactly once and in order per routing key. Readers are
+ * identified by subtask index.
  *
- * <p>Flink restores subtasks from a checkpoint while this ledger goes on, or restores both. What the ledger sends to a reader is
- * part of the same checkpoint on both sides; what a reader tells the ledger is not. These rules make up for that:
+ * <p>Flink may restore subtasks from a checkpoint with or without restoring the ledger. Messages from the ledger to a
+ * reader are aligned with checkpoints, but messages from a reader to the ledger are not. The following rules
+ * compensate:
  *
  * <ol>
- *   <li>A reader keeps a finished segment in its state until the ledger has acknowledged it. So each segment is in exactly one of
- *       the two states.
- *   <li>A segment can be assigned when all its predecessors are finished.
- *   <li>Nothing is assigned while a reader is awaited that may have segments.
- *   <li>When a reader was reset, it has lost what it had. What it was given since its checkpoint, and has perhaps finished, is
- *       unfinished again, and the successors wait again.
- *   <li>When a reader comes back, it reports what its checkpoint has, and gets it anew. A segment that another reader has, or has
- *       finished, stays with that one.
- *   <li>Who has finished a segment is remembered until a complete checkpoint contains that. Until then a reset can undo it.
- *   <li>A successor goes at once to the reader that has finished all its predecessors, and to another one only when their end is
- *       in a complete checkpoint. Before that, events of the former reader may still be on their way through the job, or come once
- *       more if only that reader is reset, and others of their keys would overtake them. This wait is bounded, since there may be no
- *       checkpoints.
+ *   <li>A reader keeps a finished segment in its state until the ledger acknowledges it, so each segment is in exactly
+ *       one of the two states.
+ *   <li>A segment is assignable once all its predecessors are finished.
+ *   <li>No segment is assigned while a reader that may hold segments has yet to register.
+ *   <li>A reset reader loses its segments. Segments assigned since its last checkpoint revert to unfinished, which
+ *       blocks their successors again.
+ *   <li>A restarted reader reports its checkpointed segments for reassignment. A segment that another reader holds or
+ *       has finished stays with that reader.
+ *   <li>The ledger tracks which reader finished a segment until a completed checkpoint covers the finish. Until then, a
+ *       reset can undo it.
+ *   <li>A successor can be assigned immediately to the reader that finished all its predecessors. Any other reader must
+ *       wait until a completed checkpoint covers them. Otherwise, newer events could overtake the previous reader's
+ *       events, which may still be in flight or be replayed if only that reader is reset. The wait is bounded because
+ *       checkpointing may be disabled.
  * </ol>
  *
- * <p>Pure: knows neither Flink nor clocks. Not thread-safe.
+ * <p>Has no dependency on Flink or on a clock. Not thread-safe.
  */
 final class SegmentLedger {
     private static final int NOBODY = -1;
@@ -51,35 +53,38 @@ final class SegmentLedger {
     private static final long NOT_READY = -1;
 
     /**
-     * A segment that takes over from others.
+     * A successor segment.
      *
-     * @param predecessors all of them, by their full names
+     * @param predecessors the qualified names of all its predecessors
      */
     record Follower(SegmentSplit split, Collection<String> predecessors) {}
 
     private enum Phase {
-        /** Waits for its predecessors, or for a reader. */
+        /** Waiting for predecessors or for a reader. */
         FREE,
         READ,
-        /** Its reader was reset, and has not reported yet how far it had come. */
+        /** The reader was reset and has not yet reported its position. */
         LOST,
         FINISHED
     }
 
     private static final class Entry {
-        /** Where the next reader begins; of a finished segment its end. */
+        /** The start position for the next reader, or the end position if the segment is finished. */
         private SegmentSplit split;
-        /** Those that are not finished for good. */
+        /** The predecessors that are not yet permanently finished. */
         private final Set<String> predecessors;
-        /** Null until somebody has asked for them. */
+        /** Null until looked up. */
         private @Nullable List<String> successors;
 
         private Phase phase = Phase.FREE;
-        /** Who reads the segment, or has finished it; nobody if it is finished for good. */
+        /**
+         * The reader that holds or has finished the segment, or {@link SegmentLedger#NOBODY} once it is permanently
+         * finished.
+         */
         private int reader = NOBODY;
-        /** Who has finished the segment: it holds back event time, so it is the best one for the successors. */
+        /** The reader that finished the segment. Preferred for the successors because it holds back the watermark. */
         private int finisher = NOBODY;
-        /** Since when only rule 7 keeps it from being assigned to anybody. */
+        /** The time at which the segment became assignable, disregarding rule 7. */
         private long readyMillis = NOT_READY;
 
         Entry(SegmentSplit split, Collection<String> predecessors) {
@@ -108,13 +113,13 @@ final class SegmentLedger {
     private final Map<String, Entry> entries = new HashMap<>();
     private final Set<Integer> readers = new TreeSet<>();
 
-    /** Readers that may report segments when they are back. */
+    /** Readers that have yet to register and may report segments. */
     private final Set<Integer> awaited = new TreeSet<>();
 
-    /** What was finished, but not for good, when a checkpoint began, by its number. */
+    /** The provisionally finished segments at the start of each checkpoint, by checkpoint ID. */
     private final NavigableMap<Long, List<String>> finishedAt = new TreeMap<>();
 
-    /** Goes on from a checkpoint, when all readers have reported what theirs have. */
+    /** Restores from a checkpoint. Assignment resumes once all readers have reported their restored segments. */
     void restore(Collection<KnownSegment> segments, int parallelism) {
         for (KnownSegment segment : segments) {
             Entry entry = new Entry(segment.split(), segment.predecessors());
@@ -127,12 +132,12 @@ final class SegmentLedger {
         forget();
     }
 
-    /** Adds segments at which reading begins. */
+    /** Adds the initial segments to read. */
     void begin(Collection<SegmentSplit> segments) {
         segments.forEach(split -> entries.putIfAbsent(split.splitId(), new Entry(split, Set.of())));
     }
 
-    /** A reader has come to the end of a segment. */
+    /** Records that a reader has reached the end of a segment. */
     void finish(int reader, String segment, long length) {
         Entry entry = entries.get(segment);
         if (entry != null && entry.phase == Phase.READ && entry.reader == reader) {
@@ -141,8 +146,8 @@ final class SegmentLedger {
     }
 
     /**
-     * Finished segments whose successors can be looked up. None while a reader is awaited: what it has would be taken for segments
-     * that nobody reads, and then their successors would not wait for them.
+     * Returns the finished segments that need a successor lookup. Returns none until all readers have registered,
+     * because successors would not wait for predecessors that are still unreported.
      */
     List<String> unfollowed() {
         List<String> segments = new ArrayList<>();
@@ -157,7 +162,10 @@ final class SegmentLedger {
         return segments;
     }
 
-    /** Tells which segments take over from a finished one; none if the stream ends there, or reading does. */
+    /**
+     * Sets the successors of a finished segment. The list is empty at the end of the stream or at the stopping
+     * position.
+     */
     void follow(String segment, List<Follower> followers) {
         Entry entry = entries.get(segment);
         if (entry == null) {
@@ -173,9 +181,9 @@ final class SegmentLedger {
     }
 
     /**
-     * A reader was reset to its last complete checkpoint.
+     * Records that a reader was reset to the last completed checkpoint.
      *
-     * @param given what it was assigned since that checkpoint
+     * @param given the splits assigned to the reader since that checkpoint
      */
     void reset(int reader, Collection<SegmentSplit> given) {
         readers.remove(reader);
@@ -189,9 +197,9 @@ final class SegmentLedger {
     }
 
     /**
-     * A reader has started, without any segments.
+     * Registers a reader, which starts with no assigned segments.
      *
-     * @param reported the segments in its checkpoint
+     * @param reported the segments in the reader's checkpoint
      */
     void register(int reader, Collection<SegmentSplit> reported) {
         awaited.remove(reader);
@@ -205,7 +213,7 @@ final class SegmentLedger {
         }
     }
 
-    /** A reader will get no more segments, and may end. */
+    /** Excludes a reader from further assignments so that it can terminate. */
     void retire(int reader) {
         readers.remove(reader);
     }
@@ -222,14 +230,14 @@ final class SegmentLedger {
         if (entry == null) {
             entry = new Entry(split, Set.of());
             entries.put(split.splitId(), entry);
-            // Not for good: the reader may be reset to the same checkpoint once more.
+            // Only provisionally finished: the reader may be reset to the same checkpoint again.
             entry.finish(reader, split.offset());
         } else if (entry.phase == Phase.LOST || entry.phase == Phase.FREE) {
             entry.finish(reader, split.offset());
         }
     }
 
-    /** Begins a checkpoint: what it has to have of the segments that are with no reader. */
+    /** Starts a checkpoint and returns the state of all segments that are not being read. */
     List<KnownSegment> checkpoint(long number) {
         List<KnownSegment> known = new ArrayList<>();
         List<String> finished = new ArrayList<>();
@@ -246,7 +254,7 @@ final class SegmentLedger {
         return known;
     }
 
-    /** A checkpoint is complete: what was finished when it began stays finished. */
+    /** Completes a checkpoint. Segments that were finished when it started become permanently finished. */
     void complete(long number) {
         for (String segment : Objects.requireNonNullElse(finishedAt.get(number), List.<String>of())) {
             Entry entry = entries.get(segment);
@@ -258,14 +266,14 @@ final class SegmentLedger {
         forget();
     }
 
-    /** A checkpoint has failed. */
+    /** Discards a failed checkpoint. */
     void abort(long number) {
         finishedAt.remove(number);
     }
 
     /**
-     * Forgets segments that are finished for good when all their successors have begun. These do not wait for them any more. Until
-     * then a stream cut has to name them.
+     * Removes permanently finished segments whose successors have all started, and unlinks them from those successors.
+     * Until then, they are needed for stream cuts.
      */
     private void forget() {
         entries.entrySet().removeIf(one -> {
@@ -292,18 +300,18 @@ final class SegmentLedger {
         return entry != null && entry.phase == Phase.FREE;
     }
 
-    /** Who has started, and was neither reset nor retired since. */
+    /** Returns the registered readers that have not been reset or retired. */
     Set<Integer> readers() {
         return Collections.unmodifiableSet(readers);
     }
 
     /**
-     * Assigns what can be assigned. If several readers may have a segment, none gets more than its share of all that can be read now,
-     * and neighbours in a stream go to the same reader, so that most of those that will be merged have one.
+     * Assigns all assignable segments. If several readers are eligible, each gets at most its share of the readable
+     * segments. Adjacent segments go to the same reader, so that most merges need no handover.
      *
-     * @param parallelism number of readers that there will be; all that may have segments must be back, others may come later
-     * @param handOverWaitMillis the bound in rule 7
-     * @return new segments of readers
+     * @param parallelism the expected number of readers; those that hold no segments may register later
+     * @param handOverWaitMillis the maximum wait under rule 7
+     * @return the new assignments by reader
      */
     Map<Integer, List<SegmentSplit>> assign(int parallelism, long nowMillis, long handOverWaitMillis) {
         Map<Integer, List<SegmentSplit>> assigned = new LinkedHashMap<>();
@@ -353,12 +361,15 @@ final class SegmentLedger {
                 });
     }
 
-    /** Else a segment could be forgotten, and then follow from a predecessor whose successors were still unknown. */
+    /**
+     * Returns whether a segment is finished and its successors are known. Without the second condition, a pruned
+     * segment could be re-added by a late successor lookup.
+     */
     private static boolean isFollowed(Entry entry) {
         return entry.phase == Phase.FINISHED && entry.successors != null;
     }
 
-    /** The reader that alone may have a segment now, by rule 7. */
+    /** Returns the only reader that rule 7 allows for a segment, or {@link #ANYBODY} or {@link #NOBODY}. */
     private int whoMay(Entry entry) {
         int only = ANYBODY;
         for (String name : entry.predecessors) {
@@ -389,7 +400,7 @@ final class SegmentLedger {
                 .orElse(NOBODY);
     }
 
-    /** Segments that wait for nothing but a complete checkpoint, by rule 7. */
+    /** Returns the segments that are blocked only on a checkpoint (rule 7). */
     Set<String> awaitingCheckpoint() {
         Set<String> waiting = new HashSet<>();
         entries.forEach((name, entry) -> {
@@ -400,7 +411,10 @@ final class SegmentLedger {
         return waiting;
     }
 
-    /** Whether a stream may have segments that are {@linkplain #open open}. Any stream may while a reader is awaited. */
+    /**
+     * Returns a predicate for streams that may have {@linkplain #open open} segments. It matches every stream until all
+     * readers have registered.
+     */
     Predicate<String> openStreams() {
         if (!awaited.isEmpty()) {
             return stream -> true;
@@ -408,19 +422,19 @@ final class SegmentLedger {
         return open().stream().map(SegmentNames::stream).collect(Collectors.toSet())::contains;
     }
 
-    /** Whether all that follows a finished segment is being read, or was. */
+    /** Returns whether all successors of a finished segment have been assigned. */
     boolean isPassed(String segment) {
         Entry entry = entries.get(segment);
         List<String> successors = entry == null ? List.of() : entry.successors;
         return successors != null && successors.stream().noneMatch(this::isFree);
     }
 
-    /** Whether everything has been read, and nothing follows. */
+    /** Returns whether all segments are finished and no successors remain. */
     boolean isDone() {
         return entries.values().stream().allMatch(SegmentLedger::isFollowed);
     }
 
-    /** Segments that are read, wait to be read, or are finished without that their successors are known. */
+    /** Returns the segments that are unfinished or whose successors are unknown. */
     List<String> open() {
         List<String> open = new ArrayList<>();
         entries.forEach((name, entry) -> {
@@ -431,7 +445,7 @@ final class SegmentLedger {
         return open;
     }
 
-    /** Number of segments that no reader has, though they are not finished. */
+    /** Returns the number of unfinished segments without a reader. */
     long unassigned() {
         return entries.values().stream()
                 .filter(entry -> entry.phase == Phase.FREE || entry.phase == Phase.LOST)

@@ -3,22 +3,22 @@ package io.headrace.flink.source;
 
 import io.headrace.codecs.name.SegmentName;
 
-/** What the full name of a segment says. */
+/** Parses and builds qualified segment names. */
 final class SegmentNames {
     private SegmentNames() {}
 
-    /** {@code scope/stream}. */
+    /** Returns the {@code scope/stream} part. */
     static String stream(String segment) {
         return segment.substring(0, segment.lastIndexOf('/'));
     }
 
     static long id(String segment) {
         return SegmentName.parse(segment)
-                .orElseThrow(() -> new IllegalArgumentException(segment + " is not the name of a segment"))
+                .orElseThrow(() -> new IllegalArgumentException("invalid segment name: " + segment))
                 .id();
     }
 
-    /** @param stream {@code scope/stream} */
+    /** Returns the qualified name for a {@code scope/stream} and segment ID. */
     static String of(String stream, long id) {
         return stream + '/' + SegmentName.shortName(id);
     }

@@ -8,7 +8,7 @@ import java.util.Set;
 import org.apache.flink.connector.base.source.reader.RecordsWithSplitIds;
 import org.jspecify.annotations.Nullable;
 
-/** Events of one segment, or its end, on their way to the thread of the task. */
+/** Carries one segment's events, or its end marker, to the task thread. */
 final class SegmentRecords implements RecordsWithSplitIds<Event<byte[]>> {
     private @Nullable String segment;
     private final Iterator<Event<byte[]>> events;

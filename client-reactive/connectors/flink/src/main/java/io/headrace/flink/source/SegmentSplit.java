@@ -4,12 +4,12 @@ package io.headrace.flink.source;
 import org.apache.flink.api.connector.source.SourceSplit;
 
 /**
- * A segment to be read from an offset on, or one that a subtask has read to its end without being sure that the enumerator knows.
+ * A segment to read from an offset, or a finished segment that the enumerator has not yet acknowledged.
  *
- * @param splitId full name of the segment
- * @param low where its part of the key space begins; negative if unknown
- * @param offset of the next event, in bytes
- * @param end where to stop, in bytes; {@link Long#MAX_VALUE} for the end of the segment
+ * @param splitId the qualified segment name
+ * @param low the lower bound of the segment's key range, or negative if unknown
+ * @param offset the byte offset of the next event
+ * @param end the byte offset at which to stop, or {@link Long#MAX_VALUE} to read to the end of the segment
  */
 public record SegmentSplit(String splitId, double low, long offset, long end, boolean isFinished)
         implements SourceSplit {

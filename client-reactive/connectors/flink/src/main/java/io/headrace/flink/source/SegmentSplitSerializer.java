@@ -6,7 +6,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import org.apache.flink.core.io.SimpleVersionedSerializer;
 
-/** Segments in savepoints. Reads all versions that there were. */
+/** Serializes splits for savepoints. Reads all previous format versions. */
 public final class SegmentSplitSerializer implements SimpleVersionedSerializer<SegmentSplit> {
     private static final int VERSION = 1;
 

@@ -4,7 +4,7 @@ package io.headrace.flink.source;
 import io.headrace.client.Event;
 import io.headrace.flink.RawEvent;
 
-/** How far a subtask has read a segment. In the thread of the task. */
+/** A subtask's read position in a segment. Confined to the task thread. */
 final class SegmentState {
     private final SegmentSplit split;
     private final String stream;
@@ -26,12 +26,12 @@ final class SegmentState {
         return offset;
     }
 
-    /** An event was dealt with. */
+    /** Advances the position past a processed event. */
     void pass(Event<byte[]> event) {
         offset = event.pointer().offset() + event.pointer().length();
     }
 
-    /** An event as the program sees it. */
+    /** Wraps an event for the deserializer. */
     RawEvent describe(Event<byte[]> event) {
         return new RawEvent() {
             @Override

@@ -4,7 +4,7 @@ package io.headrace.flink.source;
 import java.util.Set;
 import org.apache.flink.api.connector.source.SourceEvent;
 
-/** The enumerator knows that these segments are finished, so a subtask may forget them. */
+/** Sent by the enumerator to acknowledge finished segments, so that the subtask can drop them from its state. */
 record SegmentsAcknowledged(Set<String> segments) implements SourceEvent {
     private static final long serialVersionUID = 1L;
 

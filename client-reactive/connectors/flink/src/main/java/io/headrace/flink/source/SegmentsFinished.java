@@ -5,9 +5,9 @@ import java.util.Map;
 import org.apache.flink.api.connector.source.SourceEvent;
 
 /**
- * A subtask has read segments to their ends. May be lost, or be repeated by what the subtask reports when it starts again.
+ * Sent by a subtask when it finishes segments. May be lost, or duplicated by the subtask's report after a restart.
  *
- * @param lengths by full name, in bytes
+ * @param lengths the segment lengths in bytes, by qualified name
  */
 record SegmentsFinished(Map<String, Long> lengths) implements SourceEvent {
     private static final long serialVersionUID = 1L;

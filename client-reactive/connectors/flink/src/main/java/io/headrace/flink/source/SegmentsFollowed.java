@@ -4,7 +4,10 @@ package io.headrace.flink.source;
 import java.util.Set;
 import org.apache.flink.api.connector.source.SourceEvent;
 
-/** What follows these finished segments is being read, or nothing does: they need not hold back event time any more. */
+/**
+ * Sent by the enumerator once all successors of these finished segments are assigned, so that the subtask can stop
+ * holding back the watermark.
+ */
 record SegmentsFollowed(Set<String> segments) implements SourceEvent {
     private static final long serialVersionUID = 1L;
 

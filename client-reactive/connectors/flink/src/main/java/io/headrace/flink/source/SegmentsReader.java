@@ -22,30 +22,33 @@ import org.apache.flink.metrics.Counter;
 import org.apache.flink.metrics.groups.SourceReaderMetricGroup;
 import org.jspecify.annotations.Nullable;
 
-/** The part of a source in a subtask, in the thread of the task. */
+/** The source reader of one subtask. Confined to the task thread. */
 public final class SegmentsReader<T>
         extends SingleThreadMultiplexSourceReaderBase<Event<byte[]>, T, SegmentSplit, SegmentState> {
     private static final String AFTER = "after ";
 
-    /** How often to look whether noted times were passed, while there are events. */
+    /** The number of polls between writer watermark checks while events are available. */
     private static final int POLLS_FOR_TIME = 1000;
 
     private final SharedClient client;
 
     private final @Nullable WriterTimes times;
 
-    /** How far each segment was read that is being read. */
+    /** The positions of the segments being read. */
     private final Map<String, SegmentState> open = new HashMap<>();
 
-    /** Segments that were read to their ends, as long as the enumerator may not know that. */
+    /** Finished segments that the enumerator has not yet acknowledged. */
     private final Map<String, SegmentSplit> finished = new HashMap<>();
 
-    /** Segments that were read to their ends, as long as nobody reads what follows. They hold back event time, or that would be late. */
+    /**
+     * Finished segments with unassigned successors. They hold back the watermark so that the successors' events are not
+     * late.
+     */
     private final Map<String, SegmentSplit> holding = new HashMap<>();
 
     /**
-     * Not before it has got its first segments. Flink takes a subtask for idle until its next watermark, so others would move event time
-     * on meanwhile, and its events would be late.
+     * False until the initial assignment arrives. Flink treats an idle subtask as idle until its next watermark, so
+     * other subtasks would advance event time and make its events late.
      */
     private boolean mayBeIdle;
 
@@ -77,9 +80,9 @@ public final class SegmentsReader<T>
     }
 
     /**
-     * Starts to read for a subtask.
+     * Creates a reader for a subtask.
      *
-     * @param deserializer must be open
+     * @param deserializer an already opened deserializer
      */
     public static <T> SegmentsReader<T> start(
             SourceSettings settings, EventDeserializer<T> deserializer, SourceReaderContext context) {
@@ -95,7 +98,7 @@ public final class SegmentsReader<T>
         output = present;
         InputStatus status = super.pollNext(present);
         if (mayBeIdle && status == InputStatus.NOTHING_AVAILABLE && open.isEmpty() && holding.isEmpty()) {
-            present.markIdle(); // else event time would wait for this subtask
+            present.markIdle(); // otherwise this subtask would hold back the watermark
         } else if (times != null && (status != InputStatus.MORE_AVAILABLE || ++polls % POLLS_FOR_TIME == 0)) {
             emitTime(times, present);
         }
@@ -137,7 +140,7 @@ public final class SegmentsReader<T>
         context.sendSourceEventToCoordinator(new SegmentsFinished(lengths));
     }
 
-    /** Keeps event time where it is, by an output that has none. Flink has just released the one of the segment. */
+    /** Holds back the watermark with a placeholder output, because Flink has just released the segment's own output. */
     private void hold(SegmentSplit end) {
         holding.put(end.splitId(), end);
         if (output != null) {
@@ -161,7 +164,7 @@ public final class SegmentsReader<T>
                 times.retain(Stream.concat(open.keySet().stream(), holding.keySet().stream())
                         .toList());
             }
-            splitFetcherManager.getQueue().notifyAvailable(); // it may be idle now
+            splitFetcherManager.getQueue().notifyAvailable(); // the subtask may now be idle
         } else if (event instanceof SegmentsShared) {
             mayBeIdle = true;
             splitFetcherManager.getQueue().notifyAvailable();
@@ -190,7 +193,7 @@ public final class SegmentsReader<T>
             context.sendSourceEventToCoordinator(new SubtaskEnding());
             super.close();
         } catch (Exception e) {
-            throw new IOException("the reader could not be closed", e);
+            throw new IOException("failed to close the source reader", e);
         } finally {
             if (times != null) {
                 times.close();

@@ -3,5 +3,5 @@ package io.headrace.flink.source;
 
 import org.apache.flink.api.connector.source.SourceEvent;
 
-/** From the enumerator to a subtask that has started: it has got the segments that it begins with, perhaps none. */
+/** Sent by the enumerator once a subtask has received its initial assignment, which may be empty. */
 record SegmentsShared() implements SourceEvent {}

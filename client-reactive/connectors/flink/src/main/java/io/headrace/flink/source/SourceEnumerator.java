@@ -28,14 +28,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of a source on the JobManager: finds streams and successors of segments, and assigns segments as the {@link SegmentLedger}
- * says. All calls come from one thread, which must not block; questions to the server go through Flink's workers. An exception here
- * fails the job.
+ * Discovers streams and successor segments, and assigns segments according to the {@link SegmentLedger}. Runs on a
+ * single JobManager thread that must not block; server requests run on Flink's worker threads. Any exception fails the
+ * job.
  */
 public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, SourceState> {
     private static final Logger LOG = LoggerFactory.getLogger(SourceEnumerator.class);
 
-    /** How often to look whether something that waited for time, or has failed, can go on. */
+    /** The interval for checking timeouts and retrying failed lookups. */
     private static final long TICK_MILLIS = 250;
 
     private static final Duration HAND_OVER_WAIT = Duration.ofMinutes(1);
@@ -45,34 +45,37 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     private final SegmentLedger ledger = new SegmentLedger();
     private final CheckpointCuts cuts = new CheckpointCuts();
 
-    /** Where reading ends, for each stream that was begun. */
+    /** The stopping offsets of each discovered stream. */
     private final SortedMap<String, Map<Long, Long>> ends = new TreeMap<>();
 
-    /** Of each stream that was found sealed, the id of one of its last segments: another stream of its name does not know that one. */
+    /**
+     * A final segment ID of each sealed stream. Used to detect recreation, since the ID is unknown to a recreated
+     * stream.
+     */
     private final SortedMap<String, Long> sealed = new TreeMap<>();
 
-    /** Segments for which a checkpoint was triggered, and that still wait for one. */
+    /** Segments that are still waiting after a checkpoint was triggered for them. */
     private final Set<String> triggeredFor = new HashSet<>();
 
-    /** Subtasks that hold back event time after a finished segment, by its name. */
+    /** Maps each finished segment to the subtask that holds back the watermark for it. */
     private final Map<String, Integer> holding = new HashMap<>();
 
-    /** Subtasks that know that they have got the segments that they begin with. */
+    /** Subtasks that have been notified that their initial assignment is complete. */
     private final Set<Integer> served = new HashSet<>();
 
-    /** Subtasks that know that everything has been read. */
+    /** Subtasks that have been notified that all splits are finished. */
     private final Set<Integer> ended = new HashSet<>();
 
-    /** Subtasks that are about to end, or have. While there are any the job stops, or starts anew. */
+    /** Subtasks that are closing or closed. Non-empty while the job is stopping or restarting. */
     private final Set<Integer> ending = new HashSet<>();
 
-    /** Whether it is known where the job has begun. */
+    /** Whether the starting position has been resolved. */
     private boolean isBegun;
 
     private boolean isSearching;
     private boolean isFollowing;
 
-    /** Whether the thread will look what to do next, when it has dealt with the events that are there. */
+    /** Whether an assignment pass is already queued on the coordinator thread. */
     private boolean isWoken;
 
     private long nextSearchMillis;
@@ -82,7 +85,11 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     private @Nullable StreamSearch search;
     private @Nullable JobCheckpoints checkpoints;
 
-    /** @param state of the checkpoint to go on from; null to begin anew */
+    /**
+     * Creates an enumerator.
+     *
+     * @param state the restored state, or null for a fresh start
+     */
     public SourceEnumerator(
             SplitEnumeratorContext<SegmentSplit> context, SourceSettings settings, @Nullable SourceState state) {
         this.context = context;
@@ -123,7 +130,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         }
         isSearching = true;
         Set<String> known = Set.copyOf(ends.keySet());
-        // A stream that has appeared since the job began is new as a whole.
+        // Streams created after the job started are read from the beginning.
         boolean isNew = isBegun && settings.streams().isEmpty();
         StartingPosition start = isNew ? StartingPosition.earliest() : settings.start();
         Map<String, Long> read = new HashMap<>(sealed);
@@ -138,17 +145,17 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         }
         if (begun == null) {
             if (!isBegun) {
-                String why = failure == null ? "no answer" : failure.getMessage();
-                throw new IllegalStateException("it is unknown where to begin to read: " + why, failure);
+                String why = failure == null ? "no response" : failure.getMessage();
+                throw new IllegalStateException("failed to resolve the starting position: " + why, failure);
             }
-            LOG.warn("Looking for new streams has failed, and will be tried again", failure);
+            LOG.warn("Stream discovery failed; will retry", failure);
         } else {
             for (Begun one : begun) {
                 if (sealed.remove(one.stream()) != null && !settings.streams().isEmpty()) {
                     throw new IllegalStateException(StreamSearch.deleted(one.stream()));
                 }
                 LOG.info(
-                        "Beginning to read {}, {} segments",
+                        "Starting to read {} with {} segments",
                         one.stream(),
                         one.segments().size());
                 ends.put(one.stream(), one.ends());
@@ -166,7 +173,9 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         assign();
     }
 
-    /** Goes on after all events that are there: thousands of segments may end at once. */
+    /**
+     * Schedules one assignment pass after the queued events, since thousands of segments may finish at the same time.
+     */
     private void wake() {
         if (!isWoken) {
             isWoken = true;
@@ -197,9 +206,10 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         }
         if (followers == null) {
             if (failure instanceof NotFoundException) {
-                throw new IllegalStateException(failure.getMessage() + ", so it is unknown what follows", failure);
+                throw new IllegalStateException(
+                        "failed to look up successor segments: " + failure.getMessage(), failure);
             }
-            LOG.warn("Looking for the successors of segments has failed, and will be tried again", failure);
+            LOG.warn("Successor lookup failed; will retry", failure);
             return;
         }
         followers.forEach(ledger::follow);
@@ -220,13 +230,13 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         sealed.putAll(last);
         last.keySet().stream()
                 .filter(ledger.openStreams().negate())
-                .forEach(stream -> LOG.info("{} is sealed, and was read to its end", stream));
+                .forEach(stream -> LOG.info("Stream {} is sealed and fully read", stream));
     }
 
     private void assign() {
         Map<Integer, ReaderInfo> registered = context.registeredReaders();
         if (!ending.isEmpty() || !registered.keySet().containsAll(ledger.readers())) {
-            return; // what is assigned to a subtask that has ended fails the job
+            return; // assigning splits to a closed subtask would fail the job
         }
         Map<Integer, List<SegmentSplit>> assigned = ledger.assign(
                 context.currentParallelism(), nowMillis(), handOverWait().toMillis());
@@ -250,21 +260,25 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         return Objects.requireNonNullElse(settings.handOverWait(), waitsInVain ? Duration.ZERO : HAND_OVER_WAIT);
     }
 
-    /** Once for each segment that waits for a checkpoint: if that one fails, the next comes at its usual time. */
+    /**
+     * Triggers at most one checkpoint per waiting segment. If it fails, the segment waits for the next periodic
+     * checkpoint.
+     */
     private void triggerCheckpoint() {
         Set<String> waiting = ledger.awaitingCheckpoint();
         triggeredFor.retainAll(waiting);
         if (!triggeredFor.containsAll(waiting) && checkpoints != null && checkpoints.trigger()) {
-            LOG.info("Asked for an early checkpoint; merged segments that wait for it: {}", waiting.size());
+            LOG.info("Triggered an early checkpoint for {} merged segment(s)", waiting.size());
             triggeredFor.addAll(waiting);
         }
     }
 
     /**
-     * Lets subtasks that have just started be idle, if they have no segments.
+     * Notifies newly started subtasks that they may become idle if they have no segments.
      *
-     * <p>Those of a bounded source never are. One that has no segments ends soon, and with it its event time. If others were idle at that
-     * moment, their events would all be late; and nobody would hear of the end of one that was idle before.
+     * <p>Subtasks of a bounded source never become idle. A subtask without segments soon finishes and emits its final
+     * watermark, which would make all events of idle subtasks late. The final watermark of an idle subtask would also
+     * be ignored.
      */
     private void tellShared(Set<Integer> registered) {
         if (settings.end() == null
@@ -278,7 +292,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         }
     }
 
-    /** Tells who need not hold back event time any more, after the successors were assigned. */
+    /** Notifies subtasks to release their watermark holds once the successors are assigned. */
     private void releaseTime() {
         Map<Integer, Set<String>> released = new TreeMap<>();
         holding.entrySet().removeIf(one -> {
@@ -314,7 +328,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
 
     @Override
     public void handleSplitRequest(int subtask, @Nullable String host) {
-        // Subtasks get segments without asking.
+        // Splits are pushed to subtasks, so requests are ignored.
     }
 
     @Override
@@ -350,11 +364,13 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
             release(cut);
         }
         ledger.complete(checkpoint);
-        // What has waited for this is assigned a moment later: if the job is being stopped with a savepoint, its
-        // subtasks end now.
+        // Defer assignment to the next tick: if the job is stopping with a savepoint, its subtasks are about to close.
     }
 
-    /** Lets retention delete what is before a cut. Does not wait: if it fails, the next checkpoint makes up for it. */
+    /**
+     * Allows retention to delete data before a stream cut. Asynchronous; the next checkpoint supersedes a failed
+     * update.
+     */
     private void release(StreamCut cut) {
         SharedClient shared = client;
         if (shared == null || settings.retentionGroup().isEmpty()) {
@@ -367,7 +383,8 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
                 .release(List.of(cut))
                 .subscribe(
                         () -> {},
-                        cause -> LOG.warn("Retention does not know how far the job is in {}", cut.stream(), cause));
+                        cause -> LOG.warn(
+                                "Failed to update the retention group's position in stream {}", cut.stream(), cause));
     }
 
     @Override

@@ -8,10 +8,13 @@ import org.apache.flink.streaming.api.lineage.LineageDataset;
 import org.apache.flink.streaming.api.lineage.LineageDatasetFacet;
 import org.apache.flink.streaming.api.lineage.SourceLineageVertex;
 
-/** What a job reads, for tools that draw where data comes from: each stream, or the pattern, at the address of the controller. */
+/**
+ * Lineage information for a source. Each stream, or the stream pattern, is a dataset in a namespace derived from the
+ * controller address.
+ */
 public record SourceLineage(Boundedness boundedness, List<LineageDataset> datasets) implements SourceLineageVertex {
 
-    /** A stream as a data set. */
+    /** A stream as a lineage dataset. */
     private record Stream(String namespace, String name) implements LineageDataset {
         @Override
         public Map<String, LineageDatasetFacet> facets() {
@@ -23,7 +26,7 @@ public record SourceLineage(Boundedness boundedness, List<LineageDataset> datase
         datasets = List.copyOf(datasets);
     }
 
-    /** Of a source with these settings. */
+    /** Creates the lineage for a source with the given settings. */
     public static SourceLineage of(SourceSettings settings) {
         String controller = settings.connection().controller();
         String namespace = "headrace" + controller.substring(Math.max(0, controller.indexOf("://")));

@@ -10,13 +10,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a job reads, and how; travels with the job. See the builder.
+ * Source settings, serialized with the job. See {@link io.headrace.flink.HeadraceSourceBuilder}.
  *
- * @param streams each {@code scope/stream}; empty if there is a pattern
- * @param streamPattern regular expression; empty if there are streams
- * @param end null for a job that goes on for ever
- * @param handOverWait null for the default, which depends on whether the job takes checkpoints
- * @param retentionGroup the reader group that is told with each checkpoint what may be deleted; empty for none
+ * @param streams the {@code scope/stream} names, or empty if a pattern is set
+ * @param streamPattern a regular expression, or empty if streams are listed
+ * @param end the stopping position, or null if unbounded
+ * @param handOverWait null for the default, which depends on whether checkpointing is enabled
+ * @param retentionGroup the reader group to update at each checkpoint, or empty for none
  */
 public record SourceSettings(
         ConnectionOptions connection,

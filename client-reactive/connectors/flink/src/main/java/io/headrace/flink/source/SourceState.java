@@ -8,11 +8,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a checkpoint of the enumerator has. The segments that subtasks read are not in it, but in the checkpoints of the subtasks.
+ * The enumerator's checkpointed state. Assigned segments are stored in the subtasks' state instead.
  *
- * @param isBegun whether it is known where the job has begun
- * @param ends where reading ends, by id of the segment, for each {@code scope/stream} that was begun; none if it goes on for ever
- * @param sealed the id of one of the last segments, for each {@code scope/stream} that was found sealed
+ * @param isBegun whether the starting position has been resolved
+ * @param ends the stopping offsets by segment ID for each discovered {@code scope/stream}; the inner maps are empty if
+ *     the source is unbounded
+ * @param sealed a final segment ID for each sealed {@code scope/stream}
  */
 public record SourceState(
         boolean isBegun,

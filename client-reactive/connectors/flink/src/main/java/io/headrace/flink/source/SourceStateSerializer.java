@@ -12,9 +12,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.flink.core.io.SimpleVersionedSerializer;
 
-/** The enumerator's part of savepoints. Reads all versions that there were. */
+/** Serializes enumerator state for savepoints. Reads all previous format versions. */
 public final class SourceStateSerializer implements SimpleVersionedSerializer<SourceState> {
-    /** Version 1 ends before the sealed streams. */
+    /** Version 2 added the sealed streams. */
     private static final int VERSION = 2;
 
     @Override

@@ -33,16 +33,16 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Asks the server which streams there are, where to begin, and what follows. Its methods block, so they are not for the enumerator's
- * thread. They fail with {@link io.headrace.client.HeadraceException}.
+ * Looks up streams, starting positions and successors on the server. Methods block and must not be called on the
+ * enumerator thread. They throw {@link io.headrace.client.HeadraceException} on failure.
  */
 final class StreamSearch {
     private static final int QUESTIONS_AT_ONCE = 32;
 
     /**
-     * A stream at which reading begins.
+     * A discovered stream and its initial splits.
      *
-     * @param ends where reading ends, by id of the segment; none if it goes on for ever
+     * @param ends the stopping offsets by segment ID, or empty if the source is unbounded
      */
     record Begun(String stream, Map<Long, Long> ends, List<SegmentSplit> segments) {}
 
@@ -57,10 +57,10 @@ final class StreamSearch {
     }
 
     /**
-     * Finds the streams to read that are not known yet, and where to begin with each.
+     * Discovers new streams and resolves their starting positions.
      *
-     * @param read known streams that are sealed and were read to their ends, each with one of its segments. Another stream that has the
-     *     name of one of these now is not known
+     * @param read the sealed, fully read streams, each with one of its segment IDs. If such a stream was recreated, it
+     *     is reported as new.
      */
     List<Begun> begin(Set<String> known, Map<String, Long> read, StartingPosition start) {
         List<Begun> begun = new ArrayList<>();
@@ -78,7 +78,10 @@ final class StreamSearch {
         return begun;
     }
 
-    /** Whether the stream of a segment was deleted: a stream knows what has followed its segments, also when they are gone. */
+    /**
+     * Returns whether a segment's stream was deleted. Relies on streams retaining successor metadata even for deleted
+     * segments.
+     */
     static boolean isDeleted(Administration administration, StreamName stream, long segment) {
         try {
             administration.successors(stream, segment).ignoreElement().blockingAwait();
@@ -88,11 +91,11 @@ final class StreamSearch {
         }
     }
 
-    /** What a job fails with if it finds another stream in place of the one that it has read. */
+    /** Returns the error message for a stream that was deleted or recreated. */
     static String deleted(String stream) {
-        return "the stream " + stream + " was deleted since the job has read it, and perhaps created again. To read the"
-                + " new one, start the job without the state of this source: give the source another uid, and allow"
-                + " non-restored state";
+        return "stream " + stream
+                + " was deleted, and possibly recreated, after the job read from it. To read the new stream,"
+                + " discard this source's state by assigning a new uid and allowing non-restored state";
     }
 
     private List<String> matching() {
@@ -136,7 +139,7 @@ final class StreamSearch {
         return ReadFrom.earliest();
     }
 
-    /** Where a group is: what it has released, if it does so by itself, else where its readers would go on. */
+    /** Returns a group's positions: its released cuts if it releases data manually, otherwise its confirmed cuts. */
     private Map<String, StreamCut> placesOf(String scopedName) {
         StreamName name = StreamName.of(scopedName);
         ReaderGroup group = client.readerGroups(name.scope()).group(name.name());
@@ -165,7 +168,7 @@ final class StreamSearch {
                     .map(StreamCut::parse)
                     .filter(cut -> cut.stream().equals(stream))
                     .findFirst()
-                    .orElseThrow(() -> new IllegalArgumentException("boundedBy(...) has no cut for " + stream))
+                    .orElseThrow(() -> new IllegalArgumentException("boundedBy(...) has no stream cut for " + stream))
                     .offsets();
         }
         return end instanceof StoppingPosition.Time time
@@ -173,7 +176,7 @@ final class StreamSearch {
                 : administration.tail(stream).blockingGet().offsets();
     }
 
-    /** Where the parts of the key space begin that the segments have. */
+    /** Returns the lower bound of each segment's key range. */
     private Map<Long, Double> lows(StreamName stream, Set<Long> segments) {
         Map<Long, Double> lows = new HashMap<>();
         segments.stream().map(SegmentName::epochOf).distinct().forEach(epoch -> {
@@ -191,11 +194,11 @@ final class StreamSearch {
     }
 
     /**
-     * Finds the segments that take over from finished ones.
+     * Looks up the successors of finished segments.
      *
-     * @param finished full names
-     * @param open full names of all segments that are not finished, or whose successors are unknown
-     * @param ends of all streams
+     * @param finished the qualified names of the finished segments
+     * @param open the qualified names of all segments that are unfinished or whose successors are unknown
+     * @param ends the stopping offsets of all streams
      */
     Map<String, List<Follower>> follow(
             Collection<String> finished, Collection<String> open, Map<String, Map<Long, Long>> ends) {
@@ -239,7 +242,7 @@ final class StreamSearch {
         return ids;
     }
 
-    /** Asks for the successors of many segments side by side: a scaling may replace thousands. */
+    /** Fetches successors concurrently, since one scale operation may replace thousands of segments. */
     private Map<Long, List<Successor>> ask(StreamName stream, List<Long> segments) {
         return Flowable.fromIterable(segments)
                 .flatMapSingle(
@@ -250,7 +253,7 @@ final class StreamSearch {
                 .blockingGet();
     }
 
-    /** The client's own search, which also copes with cuts that were taken in the middle of a scaling. */
+    /** Creates the client's successor search, which also handles cuts taken during scaling. */
     private SuccessorSearch successors(StreamName stream, Map<Long, List<Successor>> known) {
         return new SuccessorSearch(id -> {
             List<Successor> found = known.get(id);
@@ -259,11 +262,11 @@ final class StreamSearch {
         });
     }
 
-    /** Of a future that is complete, since its questions block. */
+    /** Returns the result of a search. The future is already complete because the lookups block. */
     private static <T> T result(Future<T> answer) {
         if (answer.succeeded()) {
             return answer.result();
         }
-        throw new IllegalStateException("the successors could not be found", answer.cause());
+        throw new IllegalStateException("failed to look up successor segments", answer.cause());
     }
 }

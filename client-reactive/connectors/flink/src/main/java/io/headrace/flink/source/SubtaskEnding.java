@@ -3,7 +3,10 @@ package io.headrace.flink.source;
 
 import org.apache.flink.api.connector.source.SourceEvent;
 
-/** A subtask is about to end, perhaps because the job is stopped with a savepoint. What is sent to it from now on would fail the job. */
+/**
+ * Sent by a subtask that is closing, for example on stop-with-savepoint. Sending further events to that subtask would
+ * fail the job.
+ */
 record SubtaskEnding() implements SourceEvent {
     private static final long serialVersionUID = 1L;
 }

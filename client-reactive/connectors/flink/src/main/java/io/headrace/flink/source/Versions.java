@@ -7,16 +7,16 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 
-/** Writes and reads the bytes of savepoints. */
+/** Helpers for versioned savepoint serialization. */
 final class Versions {
     private Versions() {}
 
-    /** Writes something. */
+    /** Writes a value to a data stream. */
     interface Writing {
         void to(DataOutputStream out) throws IOException;
     }
 
-    /** Reads something. */
+    /** Reads a value from a data stream. */
     interface Reading<T> {
         T from(DataInputStream in) throws IOException;
     }
@@ -35,11 +35,15 @@ final class Versions {
         }
     }
 
-    /** @throws IOException if a newer connector has written the savepoint */
+    /**
+     * Checks that a format version is supported.
+     *
+     * @throws IOException if the savepoint was written by a newer connector
+     */
     static void check(int version, int newest) throws IOException {
         if (version > newest) {
-            throw new IOException("the savepoint was written by a newer connector, in version " + version
-                    + " of its format; this one reads up to " + newest);
+            throw new IOException("savepoint was written by a newer connector (format version " + version
+                    + ", supported up to " + newest + "); upgrade the connector");
         }
     }
 }

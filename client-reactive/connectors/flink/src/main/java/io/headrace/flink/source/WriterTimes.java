@@ -22,14 +22,14 @@ import org.reactivestreams.Subscriber;
 import org.reactivestreams.Subscription;
 
 /**
- * Event time by the watermarks that writers have noted in the streams of a subtask: it has reached the last one that lies before all
- * places where the subtask reads. In the thread of the task.
+ * Derives a subtask's event time from writer watermarks. The event time is that of the latest watermark preceding all
+ * of the subtask's read positions. Confined to the task thread.
  */
 final class WriterTimes implements AutoCloseable {
     static final long UNKNOWN = Long.MIN_VALUE;
     private static final int AHEAD = 16;
 
-    /** The watermarks of one stream, as they come from the client's event loop. */
+    /** Buffers one stream's watermarks as they arrive from the client's event loop. */
     private static final class Marks implements Subscriber<StreamWatermark> {
         private final Runnable whenArrived;
         private final Queue<StreamWatermark> arrived = new ConcurrentLinkedQueue<>();
@@ -61,7 +61,7 @@ final class WriterTimes implements AutoCloseable {
 
         @Override
         public void onComplete() {
-            // The stream was sealed: there is no more to wait for than its last event.
+            // The stream is sealed, so no further watermarks will arrive.
         }
 
         void cancel() {
@@ -74,7 +74,7 @@ final class WriterTimes implements AutoCloseable {
         void advance(Collection<SegmentSplit> places) throws IOException {
             Throwable cause = failure;
             if (cause != null) {
-                throw new IOException("the times that writers have noted cannot be read: " + cause.getMessage(), cause);
+                throw new IOException("failed to read writer watermarks: " + cause.getMessage(), cause);
             }
             for (StreamWatermark next = arrived.peek(); next != null; next = arrived.peek()) {
                 StreamWatermark mark = next;
@@ -90,7 +90,10 @@ final class WriterTimes implements AutoCloseable {
             }
         }
 
-        /** Compares with the segment of the watermark that has the same keys: of two, the one with the lower id comes first. */
+        /**
+         * Returns whether a position has reached the watermark. Compares against the watermark's segment for the same
+         * keys; a lower segment ID is earlier.
+         */
         private static boolean isPassed(StreamWatermark mark, SegmentSplit place) {
             long id = SegmentNames.id(place.splitId());
             for (StreamSegment segment : mark.segments()) {
@@ -108,13 +111,20 @@ final class WriterTimes implements AutoCloseable {
     private final Runnable whenArrived;
     private final Map<String, Marks> streams = new HashMap<>();
 
-    /** @param whenArrived called by any thread when {@link #at} may have a new answer */
+    /**
+     * Creates a tracker.
+     *
+     * @param whenArrived called on any thread when the result of {@link #at} may have changed
+     */
     WriterTimes(HeadraceClient client, Runnable whenArrived) {
         this.client = client;
         this.whenArrived = whenArrived;
     }
 
-    /** How far event time has come, in milliseconds: no later event is older. {@link #UNKNOWN} if nothing was noted before the places. */
+    /**
+     * Returns a lower bound on the time of later events in epoch milliseconds, or {@link #UNKNOWN} if no watermark
+     * precedes the positions.
+     */
     long at(Collection<SegmentSplit> places) throws IOException {
         Map<String, List<SegmentSplit>> byStream = new HashMap<>();
         for (SegmentSplit place : places) {
@@ -130,7 +140,7 @@ final class WriterTimes implements AutoCloseable {
         return least;
     }
 
-    /** Forgets the streams that are not read here any more: the next one of such a name may be another stream. */
+    /** Stops tracking streams that this subtask no longer reads, because they may be recreated under the same name. */
     void retain(Collection<String> segments) {
         Set<String> read = segments.stream().map(SegmentNames::stream).collect(Collectors.toSet());
         for (String stream : List.copyOf(streams.keySet())) {

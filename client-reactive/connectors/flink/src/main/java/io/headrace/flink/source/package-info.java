@@ -1,16 +1,16 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * How jobs read streams; not for users. What Flink calls a split is a segment here, from an offset on.
+ * Internal implementation of the source. A split is a segment and a start offset.
  *
- * <p>One {@link io.headrace.flink.source.SourceEnumerator} for each source, on the JobManager, decides who reads which segment. It
- * keeps that in a {@link io.headrace.flink.source.SegmentLedger}, which has the rules. Each subtask has a {@link
- * io.headrace.flink.source.SegmentsReader}. Its events come through a thread of Flink's, which takes them from the client's event
- * loop, and are deserialized in the thread of the task.
+ * <p>Each source has one {@link io.headrace.flink.source.SourceEnumerator} on the JobManager, which assigns segments to
+ * subtasks according to the rules in {@link io.headrace.flink.source.SegmentLedger}. Each subtask has a
+ * {@link io.headrace.flink.source.SegmentsReader}. Events pass from the client's event loop through Flink's fetcher
+ * thread to the task thread, where they are deserialized.
  *
- * <p>A subtask tells the enumerator that a segment has ended, and the enumerator assigns the successors. Flink does not keep
- * these two consistent by itself: what a subtask tells may be lost between two checkpoints, or be known to the enumerator while the
- * subtask starts from an older one. So nothing may be handed over outside of the ledger's rules.
+ * <p>A subtask reports finished segments to the enumerator, which then assigns their successors. Flink does not keep
+ * the two sides consistent: a report may be lost between checkpoints, or the enumerator may retain it while the subtask
+ * restarts from an older checkpoint. Every handover must therefore follow the ledger's rules.
  */
 @NullMarked
 package io.headrace.flink.source;

@@ -7,7 +7,7 @@ import org.apache.flink.table.api.DataTypes;
 import org.apache.flink.table.data.StringData;
 import org.apache.flink.table.types.DataType;
 
-/** What is known of an event beside its value, as a metadata column. */
+/** The readable metadata columns of an event. */
 enum EventMetadata {
     STREAM("stream"),
     SEGMENT("segment"),
@@ -24,7 +24,7 @@ enum EventMetadata {
         return Arrays.stream(values())
                 .filter(metadata -> metadata.key.equals(key))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("there is no metadata " + key));
+                .orElseThrow(() -> new IllegalArgumentException("unknown metadata key: " + key));
     }
 
     String key() {

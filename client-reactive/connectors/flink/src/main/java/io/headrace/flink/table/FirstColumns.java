@@ -6,7 +6,7 @@ import org.apache.flink.api.common.serialization.SerializationSchema;
 import org.apache.flink.table.data.RowData;
 import org.apache.flink.table.data.utils.ProjectedRowData;
 
-/** Hides metadata columns, which stand at the end, from a format. */
+/** Strips the trailing metadata columns from a row before passing it to the format. */
 record FirstColumns(SerializationSchema<RowData> format, int count) implements SerializationSchema<RowData> {
 
     @Override

@@ -6,22 +6,26 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.apache.flink.table.api.ValidationException;
 
-/** Options of the connectors for Kafka and Pravega that have other names here, or no meaning. */
+/**
+ * Rejects Kafka and Pravega connector options that are unsupported or named differently, and suggests a replacement.
+ */
 final class ForeignOptions {
-    private static final String NO_KEYS = "routing keys are not stored, so each event has all columns: leave it out";
-    private static final String NO_GROUP = "no reader group is needed: leave it out";
+    private static final String NO_KEYS =
+            "remove it (routing keys are not stored, so the payload contains all columns)";
+    private static final String NO_GROUP = "remove it (no reader group is required)";
 
     private static final Map<String, String> ADVICE = Map.ofEntries(
             Map.entry("topic", "use stream = 'scope/stream'"),
             Map.entry("topic-pattern", "use stream-pattern"),
             Map.entry("properties.bootstrap.servers", "use controller = 'tcp://host:port'"),
             Map.entry(
-                    "properties.group.id", "use scan.startup.group to begin where a reader group is; else " + NO_GROUP),
+                    "properties.group.id",
+                    "use scan.startup.group to start at a reader group's position, or " + NO_GROUP),
             Map.entry("scan.topic-partition-discovery.interval", "use scan.stream-discovery.interval"),
             Map.entry("key.format", NO_KEYS),
             Map.entry("key.fields-prefix", NO_KEYS),
             Map.entry("value.fields-include", NO_KEYS),
-            Map.entry("sink.partitioner", "use key.fields, or DISTRIBUTED BY: events with the same key stay in order"),
+            Map.entry("sink.partitioner", "use key.fields or DISTRIBUTED BY to keep events with the same key in order"),
             Map.entry("controller-uri", "use controller"),
             Map.entry("scope", "use stream = 'scope/stream'"),
             Map.entry("scan.streams", "use stream"),
@@ -36,22 +40,26 @@ final class ForeignOptions {
             Map.entry("security.auth-type", "use user and password-file"),
             Map.entry("security.auth-token", "use token-file"),
             Map.entry("security.trust-store", "use trust"),
-            Map.entry("password", "use password-file: options are shown in plans and stored in catalogs"),
-            Map.entry("token", "use token-file: options are shown in plans and stored in catalogs"));
+            Map.entry("password", "use password-file, because options appear in plans and are stored in catalogs"),
+            Map.entry("token", "use token-file, because options appear in plans and are stored in catalogs"));
 
     private ForeignOptions() {}
 
-    /** @throws ValidationException if there is one, with what to use instead */
+    /**
+     * Validates option names.
+     *
+     * @throws ValidationException if an option belongs to another connector
+     */
     static void refuse(Set<String> given) {
         for (String option : new TreeSet<>(given)) {
             String advice = ADVICE.get(option);
             if (advice != null) {
                 throw new ValidationException(
-                        "The connector 'headrace' has no option '" + option + "': " + advice + ".");
+                        "connector 'headrace' does not support option '" + option + "'; " + advice);
             }
             if (option.startsWith("properties.")) {
                 throw new ValidationException(
-                        "The connector 'headrace' has no client properties such as '" + option + "'.");
+                        "connector 'headrace' does not support client properties; remove '" + option + "'");
             }
         }
     }

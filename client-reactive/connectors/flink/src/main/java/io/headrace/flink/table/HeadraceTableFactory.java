@@ -21,7 +21,10 @@ import org.apache.flink.table.factories.FactoryUtil;
 import org.apache.flink.table.factories.FactoryUtil.TableFactoryHelper;
 import org.apache.flink.table.factories.SerializationFormatFactory;
 
-/** Makes sources and sinks of tables with {@code 'connector' = 'headrace'}. Flink finds it by its name in the jar. */
+/**
+ * Creates sources and sinks for tables with {@code 'connector' = 'headrace'}. Flink discovers this stateless factory
+ * through the service loader. Unknown or conflicting options cause a {@link ValidationException} during planning.
+ */
 public final class HeadraceTableFactory implements DynamicTableSourceFactory, DynamicTableSinkFactory {
 
     @Override
@@ -70,7 +73,8 @@ public final class HeadraceTableFactory implements DynamicTableSourceFactory, Dy
         ReadableConfig options = helper.getOptions();
         boolean isPlain = options.getOptional(FactoryUtil.FORMAT).isPresent();
         if (isPlain == options.getOptional(TableOptions.VALUE_FORMAT).isPresent()) {
-            throw new ValidationException("A table needs one format for its events, such as 'format' = 'json'.");
+            throw new ValidationException(
+                    "exactly one of 'format' and 'value.format' must be set, for example 'format' = 'json'");
         }
         return isPlain ? FactoryUtil.FORMAT : TableOptions.VALUE_FORMAT;
     }
@@ -84,11 +88,11 @@ public final class HeadraceTableFactory implements DynamicTableSourceFactory, Dy
         }
         if (distribution.getBucketCount().orElse(0) != 0) {
             throw new ValidationException(
-                    "DISTRIBUTED BY takes no number of buckets here: the stream itself decides how many "
-                            + "segments it has. Leave out INTO ... BUCKETS.");
+                    "DISTRIBUTED BY does not support a bucket count because the stream determines the"
+                            + " segment count; remove INTO ... BUCKETS");
         }
         if (!fields.isEmpty()) {
-            throw new ValidationException("'key.fields' and DISTRIBUTED BY mean the same: leave one of them out.");
+            throw new ValidationException("'key.fields' and DISTRIBUTED BY are equivalent; specify only one");
         }
         return distribution.getBucketKeys();
     }

@@ -11,12 +11,16 @@ import org.apache.flink.util.function.SerializableFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a routing key of columns: their values as text, with {@code |} between them. So a column of text gives the key that any
- * other program would use. A null counts as empty text.
+ * Builds a routing key by joining column values with {@code |}. A single string column therefore yields the same key
+ * that other clients would use. Nulls are treated as empty strings.
  */
 record KeyColumns(List<RowData.FieldGetter> columns) implements SerializableFunction<RowData, @Nullable String> {
 
-    /** @throws ValidationException if there is no such column, or it has no text that is always the same */
+    /**
+     * Creates a key extractor for the named columns.
+     *
+     * @throws ValidationException if a column does not exist or has no stable string representation
+     */
     static KeyColumns of(DataType type, List<String> names) {
         List<String> known = DataType.getFieldNames(type);
         List<DataType> types = DataType.getFieldDataTypes(type);
@@ -25,12 +29,12 @@ record KeyColumns(List<RowData.FieldGetter> columns) implements SerializableFunc
                     int index = known.indexOf(name);
                     if (index < 0) {
                         throw new ValidationException(
-                                "The routing key cannot have '" + name + "': the columns of events are " + known + ".");
+                                "routing key column '" + name + "' does not exist; available columns: " + known);
                     }
                     LogicalType column = types.get(index).getLogicalType();
                     if (column.is(LogicalTypeFamily.CONSTRUCTED) || column.is(LogicalTypeFamily.BINARY_STRING)) {
-                        throw new ValidationException("The routing key cannot have '" + name
-                                + "', because it is of the type " + column + ": use columns of text or numbers.");
+                        throw new ValidationException("routing key column '" + name + "' has unsupported type " + column
+                                + "; use string or numeric columns");
                     }
                     return RowData.createFieldGetter(column, index);
                 })

@@ -12,7 +12,7 @@ import org.apache.flink.table.data.RowData;
 import org.apache.flink.table.data.utils.JoinedRowData;
 import org.apache.flink.util.Collector;
 
-/** Makes rows of events: the format's columns, then the metadata. */
+/** Converts events to rows with the format's columns followed by the metadata columns. */
 final class RowDeserializer implements EventDeserializer<RowData> {
     private static final long serialVersionUID = 1L;
 

@@ -22,7 +22,7 @@ import org.apache.flink.table.data.RowData;
 import org.apache.flink.table.factories.FactoryUtil;
 import org.apache.flink.table.types.DataType;
 
-/** A table that is written: its columns are the events, and metadata says where they go. */
+/** A table sink. Physical columns form the event payload; metadata columns select the stream and routing key. */
 final class StreamTableSink implements DynamicTableSink, SupportsWritingMetadata, SupportsBucketing {
     private static final String STREAM = "stream";
     private static final String ROUTING_KEY = "routing-key";
@@ -76,7 +76,8 @@ final class StreamTableSink implements DynamicTableSink, SupportsWritingMetadata
     public SinkRuntimeProvider getSinkRuntimeProvider(Context context) {
         List<String> streams = options.get(TableOptions.STREAM);
         if (streams.size() != 1) {
-            throw new ValidationException("A table that is written needs one stream: 'stream' = 'scope/stream'.");
+            throw new ValidationException(
+                    "a sink table requires exactly one stream ('stream' = 'scope/stream'), got " + streams);
         }
         int width = DataType.getFieldCount(columns);
         SerializationSchema<RowData> encoder = format.createRuntimeEncoder(context, columns);

@@ -24,9 +24,9 @@ import org.apache.flink.table.data.RowData;
 import org.apache.flink.table.factories.FactoryUtil;
 import org.apache.flink.table.types.DataType;
 
-/** A table that is read: first the columns that events have, then those of the format, then what is known of an event besides. */
+/** A table source. Rows contain the physical columns, the format's metadata and the event metadata, in that order. */
 final class StreamTableSource implements ScanTableSource, SupportsReadingMetadata, SupportsSourceWatermark {
-    /** Kafka's connector has the same prefix for metadata of the format. */
+    /** The prefix for format metadata, as in the Kafka connector. */
     private static final String OF_FORMAT = "value.";
 
     private final ReadableConfig options;
@@ -48,7 +48,7 @@ final class StreamTableSource implements ScanTableSource, SupportsReadingMetadat
         return format.getChangelogMode();
     }
 
-    /** The order is that of the columns in a row. */
+    /** Returns the metadata in column order. */
     @Override
     public Map<String, DataType> listReadableMetadata() {
         Map<String, DataType> all = new LinkedHashMap<>();
@@ -104,7 +104,7 @@ final class StreamTableSource implements ScanTableSource, SupportsReadingMetadat
         }
         if (options.get(TableOptions.STREAM).isEmpty()
                 == options.get(TableOptions.STREAM_PATTERN).isEmpty()) {
-            throw new ValidationException("A table needs either 'stream' = 'scope/stream' or 'stream-pattern'.");
+            throw new ValidationException("set either 'stream' = 'scope/stream' or 'stream-pattern', but not both");
         }
         return SourceProvider.of(
                 source.build(),
@@ -141,7 +141,7 @@ final class StreamTableSource implements ScanTableSource, SupportsReadingMetadat
     private <T> T needed(ConfigOption<?> mode, ConfigOption<T> option) {
         return options.getOptional(option)
                 .orElseThrow(() -> new ValidationException(
-                        "'" + mode.key() + "' = '" + options.get(mode) + "' needs the option '" + option.key() + "'."));
+                        "'" + mode.key() + "' = '" + options.get(mode) + "' requires option '" + option.key() + "'"));
     }
 
     @Override

@@ -11,44 +11,46 @@ import org.apache.flink.configuration.ConfigOption;
 import org.apache.flink.connector.base.DeliveryGuarantee;
 import org.apache.flink.table.factories.FactoryUtil;
 
-/** The options of a table. They have the names that those of Kafka's connector have, where they mean the same. */
+/** Table options. Names match the Kafka connector's where the meaning is the same. */
 final class TableOptions {
     static final ConfigOption<String> CONTROLLER = key("controller")
             .stringType()
             .noDefaultValue()
-            .withDescription(
-                    "tcp://host:port, or tls://host:port with encryption; several of one cluster with commas.");
-    static final ConfigOption<String> USER =
-            key("user").stringType().defaultValue("").withDescription("Who the job acts for; with password-file.");
+            .withDescription("Comma-separated controller addresses of one cluster, each tcp://host:port or"
+                    + " tls://host:port.");
+    static final ConfigOption<String> USER = key("user")
+            .stringType()
+            .defaultValue("")
+            .withDescription("Username for authentication. Requires password-file.");
     static final ConfigOption<String> PASSWORD_FILE = key("password-file")
             .stringType()
             .defaultValue("")
-            .withDescription("A file with the user's password in its first line, on each machine of the job.");
+            .withDescription("File with the password on its first line. Must exist on every host that runs the job.");
     static final ConfigOption<String> TOKEN_FILE = key("token-file")
             .stringType()
             .defaultValue("")
-            .withDescription(
-                    "A file with an access token in its first line, on each machine of the job; in place of a user.");
+            .withDescription("File with an access token on its first line, used instead of user. Must exist on"
+                    + " every host that runs the job.");
     static final ConfigOption<String> TRUST = key("trust")
             .stringType()
             .defaultValue("")
-            .withDescription("A PEM file with the certificates that are trusted at tls addresses.");
+            .withDescription("PEM file with the CA certificates to trust for tls addresses.");
     static final ConfigOption<List<String>> STREAM = key("stream")
             .stringType()
             .asList()
             .defaultValues()
-            .withDescription("scope/stream; several to read with semicolons.");
+            .withDescription("Stream name as scope/stream. Sources accept a semicolon-separated list.");
     static final ConfigOption<String> STREAM_PATTERN = key("stream-pattern")
             .stringType()
             .defaultValue("")
-            .withDescription("Reads all streams whose scope/stream matches this regular expression.");
+            .withDescription("Regular expression for the scope/stream names to read.");
     static final ConfigOption<String> VALUE_FORMAT =
-            key("value.format").stringType().noDefaultValue().withDescription("The same as format.");
+            key("value.format").stringType().noDefaultValue().withDescription("Alias for format.");
     static final ConfigOption<List<String>> KEY_FIELDS = key("key.fields")
             .stringType()
             .asList()
             .defaultValues()
-            .withDescription("The columns that make the routing key of written events; the same as DISTRIBUTED BY.");
+            .withDescription("Columns that form the routing key of written events. Equivalent to DISTRIBUTED BY.");
 
     static final ConfigOption<StartupMode> STARTUP_MODE =
             key("scan.startup.mode").enumType(StartupMode.class).defaultValue(StartupMode.EARLIEST_OFFSET);
@@ -56,13 +58,13 @@ final class TableOptions {
             .stringType()
             .asList()
             .defaultValues()
-            .withDescription("Stream cuts in their text form, with semicolons.");
+            .withDescription("Semicolon-separated stream cuts in text format.");
     static final ConfigOption<Long> STARTUP_MILLIS =
             key("scan.startup.timestamp-millis").longType().noDefaultValue();
     static final ConfigOption<String> STARTUP_GROUP = key("scan.startup.group")
             .stringType()
             .noDefaultValue()
-            .withDescription("scope/name of the reader group for group-offsets.");
+            .withDescription("Reader group (scope/name) for the group-offsets startup mode.");
     static final ConfigOption<BoundedMode> BOUNDED_MODE =
             key("scan.bounded.mode").enumType(BoundedMode.class).defaultValue(BoundedMode.UNBOUNDED);
     static final ConfigOption<List<String>> BOUNDED_CUTS =
@@ -72,21 +74,22 @@ final class TableOptions {
     static final ConfigOption<Duration> DISCOVERY_INTERVAL = key("scan.stream-discovery.interval")
             .durationType()
             .noDefaultValue()
-            .withDescription(
-                    "How often to look for new streams of the pattern, and for sealed ones that were created again; 0 for never.");
+            .withDescription("Interval for discovering new streams that match the pattern and sealed streams"
+                    + " that were recreated. 0 disables discovery.");
     static final ConfigOption<Duration> HAND_OVER_WAIT = key("scan.hand-over-wait")
             .durationType()
             .noDefaultValue()
-            .withDescription("How long a merged segment may wait for a checkpoint, which keeps its keys in order.");
+            .withDescription(
+                    "Maximum time that a merged segment waits for the checkpoint that preserves per-key order.");
     static final ConfigOption<Missing> TRUNCATED = key("scan.truncated")
             .enumType(Missing.class)
             .defaultValue(Missing.FAIL)
-            .withDescription("What to do if retention was faster than the job: fail, or skip what is gone.");
+            .withDescription("Behavior when retention deletes unread data: fail or skip.");
 
     static final ConfigOption<String> RETENTION_GROUP = key("scan.retention-group")
             .stringType()
             .defaultValue("")
-            .withDescription("scope/name of a reader group that keeps retention from deleting what was not read.");
+            .withDescription("Reader group (scope/name) that protects unread data from retention.");
 
     static final ConfigOption<DeliveryGuarantee> GUARANTEE = key("sink.delivery-guarantee")
             .enumType(DeliveryGuarantee.class)
@@ -94,15 +97,16 @@ final class TableOptions {
     static final ConfigOption<String> SINK_NAME = key("sink.transactional-id-prefix")
             .stringType()
             .defaultValue("")
-            .withDescription("The name of the sink where the server lists transactions; no other sink may have it.");
+            .withDescription("Name that identifies the sink's transactions on the server. Must be unique among sinks.");
     static final ConfigOption<Duration> LEASE = key("sink.transaction-lease")
             .durationType()
             .noDefaultValue()
-            .withDescription("How long transactions outlive a failed job, on servers that cannot prepare them.");
+            .withDescription("How long transactions stay open after a job failure on servers that do not support"
+                    + " prepared transactions.");
     static final ConfigOption<Lost> LOST_TRANSACTION = key("sink.lost-transaction")
             .enumType(Lost.class)
             .defaultValue(Lost.FAIL)
-            .withDescription("What to do if events are gone that have to be committed: fail, or ignore it.");
+            .withDescription("Behavior when a transaction is lost before it is committed: fail or ignore.");
 
     static final Set<ConfigOption<?>> OPTIONAL = Set.of(
             USER,

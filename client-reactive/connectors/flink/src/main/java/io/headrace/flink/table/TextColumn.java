@@ -5,7 +5,7 @@ import org.apache.flink.table.data.RowData;
 import org.apache.flink.util.function.SerializableFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The text in a column, or null. */
+/** Extracts the value of a nullable string column. */
 record TextColumn(int index) implements SerializableFunction<RowData, @Nullable String> {
 
     @Override

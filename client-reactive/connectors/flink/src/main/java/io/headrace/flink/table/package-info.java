@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Streams as tables in Flink SQL: the connector {@code headrace}. Runs where a statement is planned, and makes of the table's
- * options what programs make by themselves with {@link io.headrace.flink.HeadraceSource} and {@link
- * io.headrace.flink.HeadraceSink}. Rows are made and taken apart in the threads of tasks.
+ * The {@code headrace} connector for Flink SQL. During planning, it translates table options into a
+ * {@link io.headrace.flink.HeadraceSource} or {@link io.headrace.flink.HeadraceSink}. Rows are serialized and
+ * deserialized on task threads.
  */
 @NullMarked
 package io.headrace.flink.table;

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A job that reads and writes fails in each step of a checkpoint, 200 times in an hour. {@code -Dheadrace.minutes} makes it shorter, with
- * as many failures in a minute.
+ * Injects 200 failures over one hour into a job that reads and writes, covering every checkpoint phase. Use
+ * {@code -Dheadrace.minutes} for a shorter run at the same failure rate.
  */
 @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
 final class FailingJobIT {
@@ -34,12 +34,12 @@ final class FailingJobIT {
     private static final StreamName STREAM = StreamName.of("shop/numbers");
     private static final String ENDLESS = "100000000";
 
-    /** Of the transactions that a sink has not prepared yet. */
+    /** The sink's lease for unprepared transactions. */
     private static final Duration LEASE = Duration.ofMinutes(1);
 
-    /** What the TaskManager has. */
+    /** The TaskManager's resource usage. */
     private record Use(long threads, int metaspaceKib, long sockets) {
-        /** When the job runs again. */
+        /** Measures usage once the job has recovered. */
         static Use of(FlinkProcesses flink, String job) throws Exception {
             awaitLong(() -> flink.metaspace().isPresent());
             flink.awaitNextCheckpoint(job);
@@ -71,7 +71,7 @@ final class FailingJobIT {
             long begin = System.nanoTime();
             Moment.awaitAll(moments);
             Use first = Use.of(flink, job);
-            // Two subtasks may fail at once, so a round has five restarts at most.
+            // A round causes at most five restarts, and fewer if both subtasks fail at the same time.
             for (int round = 1;
                     System.nanoTime() - begin < TIME.toNanos()
                             || flink.restarts(job).orElse(0) < RESTARTS;
@@ -102,7 +102,7 @@ final class FailingJobIT {
                 assertThat(number).isEqualTo(next[number % 10]).isLessThan(numbers.size());
                 next[number % 10] += 10;
             }
-            // Pools of Flink grow and shrink a little. One thread or socket for each restart would be two hundred.
+            // Allow for fluctuation in Flink's pools. Leaking one thread or socket per restart would add 200.
             assertThat(last.threads()).isLessThan(first.threads() + 20);
             assertThat(last.sockets()).isLessThan(first.sockets() + 10);
             assertThat(last.metaspaceKib()).isLessThan(first.metaspaceKib() + 10 * 1024);

@@ -33,19 +33,19 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Processes die while a job writes: readers see each event once, and those of a key in order. */
+/** Kills processes while a job is writing and verifies that events are stored exactly once, in order per key. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class KilledProcessesIT {
     private static final String ALL = "headrace.faults";
     private static final String COUNT = "2000";
-    /** So many that the job still writes when something is done to it for the last time. */
+    /** Large enough that the job is still writing when the last fault is injected. */
     private static final String MANY = "8000";
 
     private static final String PER_SECOND = "200";
-    /** Of the transactions that a sink has not prepared yet. */
+    /** The sink's lease for unprepared transactions. */
     private static final Duration LEASE = Duration.ofMinutes(1);
 
-    /** Longer than any transaction lives that is not prepared, and than the server remembers outcomes. */
+    /** Exceeds both the maximum lifetime of an unprepared transaction and the retention of transaction outcomes. */
     private static final Duration AWAY = Duration.ofHours(25);
 
     private static final Duration OUTAGE = Duration.ofMinutes(5);
@@ -77,7 +77,7 @@ final class KilledProcessesIT {
         assertThat(moments.resolve(Moment.CHECKPOINT_COMPLETE.name())).exists();
     }
 
-    /** When it is restarted, only its last checkpoint is left to notice what the former start has prepared. */
+    /** After the restart, only the final checkpoint can trigger cleanup of the previous attempt's transactions. */
     @Test
     void aJobFailsWhenItHasWrittenEverything(@TempDir Path moments) throws Exception {
         StreamName stream = stream("ending");
@@ -92,12 +92,12 @@ final class KilledProcessesIT {
     void aTaskManagerDiesInEachStepOfACheckpoint(@TempDir Path moments) throws Exception {
         StreamName stream = stream("steps");
         submit(stream, COUNT, "2", moments.toString(), "-");
-        // Nothing is seen before four TaskManagers have started, which takes minutes on a busy machine.
+        // No events are visible until four TaskManagers have started, which takes minutes on a busy machine.
         Moment.awaitAll(moments);
         check(stream, Integer.parseInt(COUNT));
     }
 
-    /** The tasks of the former JobManager go on writing for a while. */
+    /** The previous JobManager's tasks keep writing for a while. */
     @Test
     @EnabledIfSystemProperty(named = ALL, matches = "on")
     void theJobManagerDiesAndTheJobGoesOnWithOtherSubtasks() throws Exception {
@@ -126,7 +126,7 @@ final class KilledProcessesIT {
         check(stream, Integer.parseInt(COUNT));
     }
 
-    /** What its last checkpoint has to commit is still there. */
+    /** The transactions of the last checkpoint must survive the downtime. */
     @Test
     @EnabledIfSystemProperty(named = ALL, matches = "on")
     void theJobIsAwayForMoreThanADay(@TempDir Path moments) throws Exception {
@@ -151,7 +151,10 @@ final class KilledProcessesIT {
         }
     }
 
-    /** It fails and is restarted in vain. With transactions, it then tries to commit those of its checkpoint until the server is back. */
+    /**
+     * The job's restarts fail during the outage. With transactions, it retries the checkpoint's commits until the
+     * server is available.
+     */
     @ParameterizedTest
     @EnumSource(names = {"AT_LEAST_ONCE", "EXACTLY_ONCE"})
     @EnabledIfSystemProperty(named = ALL, matches = "on")
@@ -163,7 +166,7 @@ final class KilledProcessesIT {
         long back = System.nanoTime() + OUTAGE.toNanos();
         awaitLong(() -> System.nanoTime() > back);
         awaitLong(() -> guarantee == DeliveryGuarantee.EXACTLY_ONCE
-                ? flink.logged().contains("of " + stream + " is not committed yet")
+                ? flink.logged().contains("in stream " + stream + " is not committed yet")
                 : flink.restarts(job).orElse(0) >= 2);
         server.restart();
         if (guarantee == DeliveryGuarantee.EXACTLY_ONCE) {
@@ -175,7 +178,7 @@ final class KilledProcessesIT {
         }
     }
 
-    /** In each step of a checkpoint, twice. {@link FailingJobIT} has a job that fails while its process goes on. */
+    /** Crashes twice in each checkpoint phase. See {@link FailingJobIT} for failures that leave the process running. */
     @Test
     @EnabledIfSystemProperty(named = ALL, matches = "on")
     void taskManagersThatDieOftenLeaveNoTransactionOpen(@TempDir Path moments) throws Exception {
@@ -234,7 +237,10 @@ final class KilledProcessesIT {
                 guarantee.name());
     }
 
-    /** A job that was restored has made events seen before it has a checkpoint of its own. */
+    /**
+     * Waits for a checkpoint. Visible events do not imply one, because a restored job commits before its first
+     * checkpoint.
+     */
     private void awaitCheckpoint(String job) {
         awaitLong(() -> flink.latestCheckpoint(job).isPresent());
     }
@@ -255,8 +261,8 @@ final class KilledProcessesIT {
     }
 
     /**
-     * Reads until there is each number, and no prepared transaction is left, from which more could come. Others end by themselves: a
-     * server may have begun one when it died, and nobody heard of it.
+     * Waits for all numbers and for all prepared transactions to complete, then verifies the stream. Unprepared
+     * transactions are ignored because they expire; the server may have created one just before crashing.
      */
     private void check(StreamName stream, int count) {
         await(stream, count);

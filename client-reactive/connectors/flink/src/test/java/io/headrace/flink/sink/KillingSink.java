@@ -23,17 +23,17 @@ import org.apache.flink.core.io.SimpleVersionedSerializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sink whose process dies once at each {@link Moment}, as if by {@code kill -9}.
+ * A sink that halts the JVM once at each {@link Moment}, simulating {@code kill -9}.
  *
- * @param folder remembers which moments were
+ * @param folder holds a marker file for each crash point that has fired
  */
 record KillingSink<T>(HeadraceSink<T> sink, String folder)
         implements Sink<T>, SupportsWriterState<T, WrittenStream>, SupportsCommitter<PreparedTransaction> {
 
-    /** A file in the folder that makes the job fail instead, while its process goes on. */
+    /** If this marker file exists, the sink throws an exception instead of halting the JVM. */
     static final String BY_EXCEPTION = "by-exception";
 
-    /** When it dies, in this order. */
+    /** The crash points, in firing order. */
     enum Moment {
         WRITING(null),
         FLUSHED(WRITING),
@@ -47,19 +47,19 @@ record KillingSink<T>(HeadraceSink<T> sink, String folder)
             this.before = before;
         }
 
-        /** Waits until all moments were. */
+        /** Waits until all crash points have fired. */
         static void awaitAll(Path folder) {
             Jobs.awaitLong(() -> Files.exists(folder.resolve(HALF_COMMITTED.name())));
         }
 
-        /** Lets all moments come once more. */
+        /** Re-arms all crash points. */
         static void repeat(Path folder) throws IOException {
             for (Moment moment : values()) {
                 Files.deleteIfExists(folder.resolve(moment.name()));
             }
         }
 
-        /** Dies if all earlier moments were, and this one was not. */
+        /** Crashes if this is the first crash point that has not yet fired. */
         void passes(String folder) {
             Path of = Path.of(folder);
             if (before != null && !Files.exists(of.resolve(before.name()))) {
@@ -73,7 +73,7 @@ record KillingSink<T>(HeadraceSink<T> sink, String folder)
                 throw new UncheckedIOException(e);
             }
             if (Files.exists(of.resolve(BY_EXCEPTION))) {
-                throw new IllegalStateException("a test makes this job fail: " + name());
+                throw new IllegalStateException("injected failure at " + name());
             }
             Runtime.getRuntime().halt(137);
         }
@@ -167,7 +167,7 @@ record KillingSink<T>(HeadraceSink<T> sink, String folder)
             }
             committer.commit(requests);
             if (!requests.isEmpty()) {
-                // The other subtask has not committed, or is about to.
+                // The other subtask may not have committed yet.
                 Moment.HALF_COMMITTED.passes(folder);
             }
         }

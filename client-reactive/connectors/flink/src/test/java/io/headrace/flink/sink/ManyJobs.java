@@ -8,9 +8,9 @@ import org.apache.flink.connector.base.DeliveryGuarantee;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
 /**
- * Runs many short jobs after each other, each of which brings the connector along.
+ * Runs short jobs sequentially, each submitted with the connector jar.
  *
- * <p>Arguments: host and port of the JobManager, controller, stream, how many.
+ * <p>Arguments: JobManager host and port, controller, stream, job count.
  */
 final class ManyJobs {
     private ManyJobs() {}

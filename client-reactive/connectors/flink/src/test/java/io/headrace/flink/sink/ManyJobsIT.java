@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster keeps nothing of the jobs that it has run: neither threads nor classes, for which it has little room here. */
+/** Verifies that finished jobs leak neither threads nor classes, using a cluster with limited metaspace. */
 final class ManyJobsIT {
     private static final int JOBS = 20;
 
@@ -37,7 +37,7 @@ final class ManyJobsIT {
             flink.submit(ManyJobs.class, server.controller(), stream.toString(), "2");
             long before = settledThreads(flink, Long.MAX_VALUE);
             flink.submit(ManyJobs.class, server.controller(), stream.toString(), String.valueOf(JOBS));
-            // Clients wait for the next task for ten seconds.
+            // Idle clients stay open for ten seconds.
             assertThat(settledThreads(flink, before + 10)).isLessThan(before + 10);
             assertThat(client.reader(stream, Serializers.utf8())
                             .events()
@@ -50,7 +50,7 @@ final class ManyJobsIT {
         }
     }
 
-    /** The number of threads when it is below a limit, or after a minute. */
+    /** Returns the thread count once it drops below the limit, or after one minute. */
     private static long settledThreads(FlinkProcesses flink, long limit) {
         return Flowable.interval(1, TimeUnit.SECONDS)
                 .map(second -> flink.threads())

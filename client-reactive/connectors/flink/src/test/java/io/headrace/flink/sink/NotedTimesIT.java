@@ -68,7 +68,7 @@ final class NotedTimesIT {
 
         @Override
         public void onPeriodicEmit(WatermarkOutput output) {
-            // Each event has done that.
+            // Watermarks are emitted per event.
         }
     }
 }

@@ -17,11 +17,12 @@ import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
 /**
- * Submits a job that writes the numbers from 0 on as text, each once. Those with the same last digit have the same routing key.
+ * Submits a job that writes consecutive numbers from 0 as strings, using the last digit as the routing key.
  *
- * <p>Arguments: host and port of the JobManager, controller, stream, how many numbers, how many in a second, parallelism of the sink,
- * folder for {@link KillingSink} or -, checkpoint to go on from or -, delivery guarantee. With one more, the job also reads the
- * stream, and drops what it reads: then it does not end, and its source fails whenever its sink does.
+ * <p>Arguments: JobManager host and port, controller, stream, count, rate per second, sink parallelism, marker
+ * directory for {@link KillingSink} or {@code -}, checkpoint to restore or {@code -}, delivery guarantee. With an extra
+ * argument, the job also reads the stream and discards the events. It is then unbounded, and its source fails whenever
+ * its sink does.
  */
 final class NumbersJob {
     private NumbersJob() {}

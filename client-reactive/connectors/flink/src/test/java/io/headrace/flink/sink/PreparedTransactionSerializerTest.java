@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class PreparedTransactionSerializerTest {
     private final PreparedTransactionSerializer serializer = new PreparedTransactionSerializer();
 
-    /** Savepoints have these bytes. */
+    /** Existing savepoints use this format. */
     @Test
     void keepsItsForm() throws IOException {
         PreparedTransaction transaction =

@@ -49,7 +49,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Jobs that write, and go on from savepoints. They take no checkpoints by themselves, so it is known what each savepoint has. */
+/**
+ * Tests writing and restoring from savepoints. Periodic checkpoints are suppressed so that savepoint contents are
+ * deterministic.
+ */
 final class SinkIT {
     private static final JobMetrics METRICS = new JobMetrics();
 
@@ -90,7 +93,7 @@ final class SinkIT {
     void aSecondJobFromTheSameSavepointCommitsNothingAndSaysSo() throws Exception {
         StreamName from = stream("twice-from");
         StreamName to = stream("twice-to");
-        String message = " of " + to + " was committed before, and is not written again";
+        String message = " in stream " + to + " was already committed; skipping it";
         try (Logged logged = new Logged()) {
             JobClient job = copy(from, sink(to), 1, "");
             send(job, from, "order");
@@ -98,7 +101,7 @@ final class SinkIT {
             Jobs.cancel(job);
             assertThat(open(to)).hasSize(1).allMatch(OpenTransaction::isPrepared);
 
-            // A job takes a savepoint only when it has committed what it was restored with.
+            // A successful savepoint implies that the restored transactions have been committed.
             Jobs.savepoint(copy(from, sink(to), 1, savepoint), folder);
             assertThat(read(to)).containsExactly("order");
             assertThat(logged.text()).doesNotContain(message);
@@ -106,7 +109,8 @@ final class SinkIT {
             Jobs.savepoint(copy(from, sink(to), 1, savepoint), folder);
             assertThat(read(to)).containsExactly("order");
             assertThat(logged.text())
-                    .containsPattern("WARN Transaction .*" + message + ".*another job has gone on from the same one");
+                    .containsPattern(
+                            "WARN Transaction .*" + message + ".*another job was restored from the same state");
         }
     }
 
@@ -144,11 +148,11 @@ final class SinkIT {
                         .build());
         JobClient job = start(env);
         assertThatThrownBy(() -> job.getJobExecutionResult().get(Jobs.PATIENCE_SECONDS, TimeUnit.SECONDS))
-                .hasStackTraceContaining("an event for " + sealed + " is lost");
+                .hasStackTraceContaining("failed to write an event to stream " + sealed);
         assertThat(METRICS.sum(job, "numRecordsSendErrors")).isEqualTo(1);
     }
 
-    /** With three subtasks, the state of the second one goes to another than the one that replaces it. */
+    /** With three subtasks, the second subtask's state is not restored to the subtask that replaces it. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
     void whatIsLeftInAStreamThatIsNotWrittenAgainIsAborted(int subtasks) throws Exception {
@@ -160,7 +164,7 @@ final class SinkIT {
         send(job, from, "kept");
         String savepoint = Jobs.savepoint(job, folder);
         send(job, from, "left");
-        // As if this checkpoint had never been complete.
+        // Simulates a checkpoint that never completes.
         Jobs.savepoint(job, folder);
         Jobs.cancel(job);
         assertThat(open(other)).hasSize(2).allMatch(OpenTransaction::isPrepared);
@@ -177,7 +181,7 @@ final class SinkIT {
         client.administration().sealStream(other).blockingAwait();
     }
 
-    /** Such as a new version of a job that is tried beside the present one. */
+    /** For example, a new version of a job may be tested alongside the current one. */
     @Test
     void aJobFromTheSavepointOfOneThatGoesOnLeavesItsTransactionsAlone() throws Exception {
         StreamName from = stream("beside-from");
@@ -197,7 +201,7 @@ final class SinkIT {
         assertThat(read(other)).containsExactly("first", "second");
     }
 
-    /** That job had copied nothing yet, with two subtasks. */
+    /** The savepoint was taken with two subtasks, before any events were copied. */
     @Test
     void aSavepointOfTheFirstReleaseIsRestored() throws Exception {
         StreamName from = stream("released-from");
@@ -235,7 +239,7 @@ final class SinkIT {
         } finally {
             server.restart();
         }
-        // The events have waited for the server.
+        // The events were buffered during the outage.
         eventually(() -> METRICS.sum(job, "currentSendTime") > 0);
         eventually(() -> read(stream).size() == 3);
         assertThat(read(stream)).containsExactly("0", "1", "2");
@@ -261,7 +265,7 @@ final class SinkIT {
     private static StreamExecutionEnvironment environment(String savepoint) {
         Configuration settings = new Configuration();
         settings.set(CheckpointingOptions.CHECKPOINTING_INTERVAL, Duration.ofDays(1));
-        // Else the first one comes at a random time.
+        // Otherwise the first checkpoint is scheduled at a random time.
         settings.set(CheckpointingOptions.MIN_PAUSE_BETWEEN_CHECKPOINTS, Duration.ofDays(1));
         settings.set(RestartStrategyOptions.RESTART_STRATEGY, "none");
         if (!savepoint.isEmpty()) {
@@ -270,7 +274,7 @@ final class SinkIT {
         return StreamExecutionEnvironment.getExecutionEnvironment(settings).setParallelism(1);
     }
 
-    /** Starts a job in which the last subtask of the sink gets all events of a stream. */
+    /** Starts a job that routes all of a stream's events to the last sink subtask. */
     private JobClient copy(StreamName from, HeadraceSinkBuilder<String> sink, int subtasks, String savepoint)
             throws Exception {
         StreamExecutionEnvironment env = environment(savepoint);
@@ -294,7 +298,7 @@ final class SinkIT {
         return job;
     }
 
-    /** Writes an event, and waits until a job that has nothing else to do has sent it on. */
+    /** Writes an event and waits until the otherwise idle job has forwarded it. */
     private static void send(JobClient job, StreamName from, String event) {
         long before = METRICS.sum(job, "numRecordsSend");
         client.writer(from, Serializers.utf8()).write(event).ignoreElement().blockingAwait();
@@ -314,7 +318,7 @@ final class SinkIT {
         return client.transactions(stream).open().toList().blockingGet();
     }
 
-    /** All events, once all transactions have ended. */
+    /** Waits for all transactions to complete and returns the stream's events. */
     private static List<String> read(StreamName stream) {
         eventually(() -> open(stream).isEmpty());
         return client.reader(stream, Serializers.utf8())

@@ -41,7 +41,7 @@ import org.apache.flink.connector.testframe.junit.annotations.TestSemantics;
 import org.apache.flink.connector.testframe.testsuites.SinkTestSuiteBase;
 import org.apache.flink.core.execution.CheckpointingMode;
 
-/** Flink's own suite for sinks. */
+/** Runs Flink's sink test suite. */
 abstract class SinkSuite extends SinkTestSuiteBase<String> {
     @TestEnv
     final MiniClusterTestEnvironment flink = new MiniClusterTestEnvironment();
@@ -87,7 +87,7 @@ abstract class SinkSuite extends SinkTestSuiteBase<String> {
         }
     }
 
-    /** A stream for each case. */
+    /** Creates one stream per test case. */
     private static final class Streams implements DataStreamSinkV2ExternalContext<String> {
         private final Server server;
         private final DeliveryGuarantee guarantee;

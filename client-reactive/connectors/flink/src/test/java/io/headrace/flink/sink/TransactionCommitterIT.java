@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of transactions when a checkpoint is complete, or restored, perhaps twice. */
+/** Tests transaction handling on checkpoint completion and restore, including repeated restores. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class TransactionCommitterIT {
     private final HeadraceServer server;
@@ -113,7 +113,7 @@ final class TransactionCommitterIT {
         assertThat(newer.status().blockingGet()).isEqualTo(Transaction.Status.OPEN);
     }
 
-    /** Else the state of a job that writes to a new stream each day would grow for ever. */
+    /** Otherwise the state of a job that writes to a new stream each day would grow without bound. */
     @Test
     void writersThatLeftNothingAndDeletedStreamsAreForgotten() {
         WriterName name = new WriterName("job", 0, 2, "bbbb");
@@ -132,8 +132,8 @@ final class TransactionCommitterIT {
     }
 
     /**
-     * Each subtask commits by itself. If each late commit changed the segments, there would be two new epochs for each; but the server
-     * waits for a second for others.
+     * Subtasks commit independently. Each late commit would create two epochs, so the server batches them for one
+     * second.
      */
     @Test
     void lateCommitsChangeTheSegmentsTogether() throws Exception {
@@ -154,7 +154,7 @@ final class TransactionCommitterIT {
                 .flatMapCompletable(
                         one -> Completable.fromAction(() -> commit(true, one)).subscribeOn(Schedulers.io()))
                 .blockingAwait();
-        // They will be seen, but not all are yet.
+        // Wait until all committed events are visible.
         client.reader(stream, Serializers.utf8())
                 .events()
                 .take(16)
@@ -187,7 +187,7 @@ final class TransactionCommitterIT {
         return transaction;
     }
 
-    /** Reads all events, once those whose commit is decided are seen. */
+    /** Waits for commits in progress and returns the stream's events. */
     private List<String> read(StreamName stream) {
         client.transactions(stream)
                 .open()
@@ -205,7 +205,7 @@ final class TransactionCommitterIT {
                 .blockingGet();
     }
 
-    /** Commits as Flink does; the result is what it was told. */
+    /** Invokes the committer as Flink would and returns the signals it raised. */
     private List<String> commit(boolean failOnLostTransaction, PreparedTransaction... transactions) throws Exception {
         List<String> signals = new ArrayList<>();
         TransactionCommitter committer = new TransactionCommitter(new SinkOptions(

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 final class WrittenStreamSerializerTest {
     private final WrittenStreamSerializer serializer = new WrittenStreamSerializer();
 
-    /** Savepoints have these bytes. */
+    /** Existing savepoints use this format. */
     @Test
     void keepsItsForm() throws IOException {
         WrittenStream written = new WrittenStream("a/b", "o.0.1");

@@ -16,7 +16,7 @@ final class CheckpointCutsTest {
 
     private final CheckpointCuts cuts = new CheckpointCuts();
 
-    /** Of two segments that are merged one is finished: it stands in the cut for what follows, which nobody can read yet. */
+    /** Only one of two merged segments is finished. It stays in the cut because the successor is not yet readable. */
     @Test
     void aSegmentThatWaitsIsLeftOut() {
         cuts.begin(

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 final class JobCheckpointsTest {
 
-    /** Flink's own context for tests stands for a version with other internals. */
+    /** The mock context simulates a Flink version with incompatible internals. */
     @Test
     void checkpointsThatCannotBeTriggeredAreStillWaitedFor() throws Exception {
         MockSplitEnumeratorContext<SegmentSplit> other = new MockSplitEnumeratorContext<>(1);

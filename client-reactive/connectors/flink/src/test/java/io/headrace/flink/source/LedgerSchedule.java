@@ -20,8 +20,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One random run of a stream that is scaled, a ledger, and readers that are reset, with messages and checkpoints as Flink has them:
- * what the ledger sends is aligned with checkpoints, what readers send is not.
+ * A randomized simulation of the ledger under stream scaling and reader resets. As in Flink, messages from the ledger
+ * are aligned with checkpoints, but messages from readers are not.
  */
 final class LedgerSchedule {
     private static final int MAX_STEPS = 8000;
@@ -29,17 +29,17 @@ final class LedgerSchedule {
     private static final int MAX_EVENTS = 4;
 
     enum Failures {
-        /** The ledger and all readers go back to the last checkpoint. */
+        /** The ledger and all readers are restored from the last checkpoint. */
         GLOBAL,
-        /** All readers go back, the ledger does not. */
+        /** All readers are restored, but not the ledger. */
         REGION,
-        /** Now this, now that. */
+        /** A random mix of global and region failures. */
         MIXED,
-        /** One reader goes back, alone. */
+        /** A single reader is restored. */
         PARTIAL
     }
 
-    /** The rules of the ledger, to be broken one at a time. */
+    /** The ledger's rules, which tests disable one at a time. */
     enum Rule {
         KEEP_FINISHED,
         WAIT_FOR_PREDECESSORS,
@@ -58,10 +58,10 @@ final class LedgerSchedule {
         OUT_OF_ORDER
     }
 
-    /** An event of a segment. */
+    /** An event, identified by segment and offset. */
     private record Event(String segment, long offset) {}
 
-    /** A task, with its state. */
+    /** A simulated subtask and its state. */
     private static final class Reader {
         final Map<String, Long> open = new TreeMap<>();
         final Map<String, Long> finished = new TreeMap<>();
@@ -83,10 +83,10 @@ final class LedgerSchedule {
         }
     }
 
-    /** A message to a reader; a barrier if there is no segment. */
+    /** A message to a reader. A message without a segment is a checkpoint barrier. */
     private record ToReader(long barrier, String segment, long offset, boolean isAcknowledgement) {}
 
-    /** A message to the ledger: a registration with a report, or the end of a segment. */
+    /** A message to the ledger: either a registration with restored splits or a finished segment. */
     private record ToLedger(int reader, List<SegmentSplit> report, String finished, long length) {}
 
     private static final class Checkpoint {
@@ -116,7 +116,9 @@ final class LedgerSchedule {
     private final List<ToLedger> toLedger = new ArrayList<>();
     private final Set<Integer> registered = new TreeSet<>();
 
-    /** What Flink's coordinator remembers of assignments, by the checkpoint that they will be part of. */
+    /**
+     * Models the Flink coordinator's assignment tracking, keyed by the checkpoint that will include each assignment.
+     */
     private final TreeMap<Long, Map<Integer, Map<String, Long>>> given = new TreeMap<>();
 
     private Checkpoint last;
@@ -152,7 +154,7 @@ final class LedgerSchedule {
         ledger.begin(roots.stream().map(name -> split(name, 0, false)).toList());
     }
 
-    /** Segments over four cells of the key space. */
+    /** Generates a random scaling history over a key space of four cells. */
     private void scaleAtRandom() {
         List<String> live = new ArrayList<>(List.of(segment(Set.of(0, 1), 0), segment(Set.of(2, 3), 0)));
         live.forEach(name -> predecessors.put(name, Set.of()));
@@ -237,7 +239,7 @@ final class LedgerSchedule {
         return isOutOfOrder ? Outcome.OUT_OF_ORDER : Outcome.RIGHT;
     }
 
-    /** A reader emits an event, or finds the end of a segment. */
+    /** Emits a reader's next event or finishes a segment. */
     private void read(int number) {
         Reader reader = readers.get(number);
         if (reader.open.isEmpty()) {
@@ -273,7 +275,7 @@ final class LedgerSchedule {
         return List.copyOf(new TreeSet<>(names)).get(random.nextInt(names.size()));
     }
 
-    /** The ledger gets a message; those of one reader are in order. */
+    /** Delivers one message to the ledger, preserving per-reader order. */
     private void tellLedger() {
         if (toLedger.isEmpty()) {
             return;
@@ -293,7 +295,7 @@ final class LedgerSchedule {
         }
     }
 
-    /** Leaves out what would make the ledger undo something, if that rule is broken. */
+    /** Filters out the splits that would trigger a rollback if {@link Rule#UNDO} is disabled. */
     private List<SegmentSplit> undone(Collection<SegmentSplit> splits) {
         Set<String> open = new HashSet<>(ledger.open());
         Set<String> known = new HashSet<>();
@@ -304,7 +306,10 @@ final class LedgerSchedule {
                 .toList();
     }
 
-    /** Names only those predecessors that the ledger reads, or will: the search takes others for older than the start. */
+    /**
+     * Resolves one segment's successors. Like the real search, it includes only predecessors that are open or yet to be
+     * read, and treats the others as preceding the starting position.
+     */
     private void follow() {
         List<String> unfollowed = ledger.unfollowed();
         if (!unfollowed.isEmpty()) {
@@ -340,7 +345,7 @@ final class LedgerSchedule {
                 }));
     }
 
-    /** Between the snapshot of the ledger and the barrier, messages to a reader wait. */
+    /** Sends a message to a reader. Messages are held between the ledger's snapshot and the barrier. */
     private void send(int reader, ToReader message) {
         Checkpoint begun = pending;
         if (begun != null && !begun.readers.containsKey(reader)) {
@@ -396,7 +401,7 @@ final class LedgerSchedule {
         boolean isGlobal = failures == Failures.GLOBAL || (failures == Failures.MIXED && random.nextBoolean());
         List<Integer> gone = new ArrayList<>();
         for (int i = 0; i < readers.size(); i++) {
-            // An aborted checkpoint holds nothing up any more.
+            // Aborting a checkpoint releases the held messages.
             toReaders.get(i).removeIf(message -> message.barrier > 0);
             toReaders.get(i).addAll(held.get(i));
             held.get(i).clear();
@@ -437,7 +442,7 @@ final class LedgerSchedule {
         given.put(numbers + 1, new HashMap<>());
     }
 
-    /** What a reader was assigned since the last checkpoint. */
+    /** Removes and returns the splits assigned to a reader since the last checkpoint. */
     private List<SegmentSplit> takeBack(int reader) {
         List<SegmentSplit> splits = new ArrayList<>();
         given.values().forEach(byReader -> {

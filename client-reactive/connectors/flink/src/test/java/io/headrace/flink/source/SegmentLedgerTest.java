@@ -13,7 +13,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Random schedules of scalings, checkpoints and failures: each event is read once, in order, if and only if all rules hold. */
+/**
+ * Runs random schedules of scaling, checkpoints and failures. Events must be read exactly once and in order if and only
+ * if all rules are enabled.
+ */
 final class SegmentLedgerTest {
     private static final int RUNS = 1500;
 
@@ -33,8 +36,8 @@ final class SegmentLedgerTest {
         "WAIT_FOR_PREDECESSORS, GLOBAL",
         "AWAIT_READERS, REGION",
         "UNDO, REGION",
-        "TAKE_REPORTS, GLOBAL",
-        "REMEMBER_WHO_FINISHED, REGION",
+        "ACCEPT_REPORTS, GLOBAL",
+        "TRACK_FINISHER, REGION",
         "WAIT_FOR_CHECKPOINT, PARTIAL"
     })
     void noRuleCanBeLeftOut(Rule broken, Failures failures) {

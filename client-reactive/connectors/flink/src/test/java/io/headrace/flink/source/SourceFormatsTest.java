@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** What savepoints have. The bytes must stay readable for ever. */
+/** Tests the source's savepoint formats, which must remain backward compatible. */
 final class SourceFormatsTest {
     private static final SegmentSplit SPLIT = new SegmentSplit("s/a/1.#epoch.2", 0.5, 7, Long.MAX_VALUE, true);
     private static final String SPLIT_BYTES =

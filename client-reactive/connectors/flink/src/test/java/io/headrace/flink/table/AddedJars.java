@@ -7,9 +7,9 @@ import org.apache.flink.table.api.TableEnvironment;
 import org.apache.flink.table.api.TableResult;
 
 /**
- * A session in which a user adds two connectors to a Flink that has none, and writes with ours.
+ * A SQL session that loads the Headrace and Kafka connectors with {@code ADD JAR} and writes to Headrace.
  *
- * <p>Arguments: host and port of the JobManager, options of the table, jar of this connector, jar of the one for Kafka.
+ * <p>Arguments: JobManager host and port, table options, Headrace connector jar, Kafka connector jar.
  */
 final class AddedJars {
     private AddedJars() {}

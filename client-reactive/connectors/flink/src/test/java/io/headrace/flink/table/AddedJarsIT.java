@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The final jar in a session of SQL, beside Kafka's connector, on a Flink that has neither, with encryption and a password. */
+/**
+ * Adds the shaded jar and the Kafka connector to a SQL session on a plain Flink cluster, using TLS and password
+ * authentication.
+ */
 @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
 final class AddedJarsIT {
 

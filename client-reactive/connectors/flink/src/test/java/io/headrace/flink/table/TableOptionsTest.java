@@ -25,7 +25,7 @@ import org.apache.flink.table.runtime.connector.source.ScanRuntimeProviderContex
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Whoever gives a wrong option is told the right one. */
+/** Verifies that errors for invalid table options suggest a fix. */
 final class TableOptionsTest {
     private static final ObjectIdentifier NAME = ObjectIdentifier.of("catalog", "database", "orders");
     private static final ResolvedSchema COLUMNS = ResolvedSchema.of(
@@ -74,17 +74,17 @@ final class TableOptionsTest {
     void aTableThatIsWrittenHasOneStream() {
         options.put("stream", "shop/orders;shop/returns");
         read();
-        assertThatThrownBy(() -> write(null)).hasMessageContaining("needs one stream");
+        assertThatThrownBy(() -> write(null)).hasMessageContaining("requires exactly one stream");
     }
 
     @Test
     void routingKeysAreMadeOfTextAndNumbers() {
         write(TableDistribution.ofHash(List.of("customer", "amount"), null));
         assertThatThrownBy(() -> write(TableDistribution.ofHash(List.of("photo"), null)))
-                .hasMessageContaining("use columns of text or numbers");
+                .hasMessageContaining("use string or numeric columns");
         assertThatThrownBy(() -> write(TableDistribution.ofHash(List.of("customer"), 4)))
                 .rootCause()
-                .hasMessageContaining("Leave out INTO ... BUCKETS");
+                .hasMessageContaining("remove INTO ... BUCKETS");
         options.put("key.fields", "client");
         assertThatThrownBy(() -> write(null)).hasMessageContaining("[customer, amount, photo]");
     }

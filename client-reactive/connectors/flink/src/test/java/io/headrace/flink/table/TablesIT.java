@@ -44,7 +44,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** SQL statements, as somebody whom the server knows by a password or a token. */
+/** Tests SQL statements with password and token authentication. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class TablesIT {
     @RegisterExtension
@@ -53,7 +53,7 @@ final class TablesIT {
             .setNumberSlotsPerTaskManager(4)
             .build());
 
-    /** Flink's extension does not let others give parameters. */
+    /** Created manually because Flink's extension prevents other extensions from resolving parameters. */
     private final Path folder = Files.createTempDirectory("headrace");
 
     private final OpenIdProvider provider = new OpenIdProvider();
@@ -188,7 +188,7 @@ final class TablesIT {
             click(writer, "10:10", "11:10", "13:10");
             writer.noteTime(Instant.parse("2026-01-01T11:00:00Z")).blockingAwait();
             eventually(() -> !read(counts).isEmpty());
-            // By the times of the events this one would be late.
+            // This event would be late if watermarks were derived from event timestamps.
             click(writer, "11:20");
             writer.noteTime(Instant.parse("2026-01-01T12:00:00Z")).blockingAwait();
             eventually(() -> read(counts).size() > 1);
@@ -199,7 +199,7 @@ final class TablesIT {
         }
     }
 
-    /** Ten at each time, with keys for all segments. */
+    /** Writes ten events per timestamp, with keys that cover all segments. */
     private static void click(EventWriter<String> writer, String... times) {
         for (String time : times) {
             for (int key = 0; key < 10; key++) {
@@ -210,7 +210,10 @@ final class TablesIT {
         }
     }
 
-    /** It copies large orders with the name of their stream, exactly once. Only where the server and its files are was left open. */
+    /**
+     * The plan copies large orders, with their stream name, exactly once. Only the connection settings are
+     * placeholders.
+     */
     @Test
     void aPlanThatTheFirstReleaseHasCompiledRuns() throws Exception {
         StreamName from = stream("planned-from");
@@ -331,7 +334,7 @@ final class TablesIT {
     }
 
     private List<String> read(StreamName stream) {
-        // A job ends when its commit is decided; the events are seen a moment later.
+        // A job finishes when its commit is accepted, slightly before the events become visible.
         eventually(() -> client.transactions(stream)
                 .open()
                 .all(one -> one.status() != Transaction.Status.COMMITTING)

@@ -17,14 +17,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Writes the lines {@code key:number} of a file to a stream, and reads as many events of each of some others into a file of its name.
- * Arguments: controller, scope, file, stream to write, streams to read.
+ * Writes a file's {@code key:number} lines to a stream, then reads the same number of events from each of the other
+ * streams into a file named after the stream. Arguments: controller, scope, file, stream to write, streams to read.
  */
 final class Exchange {
     private Exchange() {}
 
     public static void main(String[] arguments) throws Exception {
-        // The client's threads would keep the process alive, and closing it can take for ever.
+        // Halt on failure: the client's threads would keep the process alive, and closing the client can hang.
         Thread.currentThread().setUncaughtExceptionHandler((thread, cause) -> {
             thread.getThreadGroup().uncaughtException(thread, cause);
             Runtime.getRuntime().halt(1);

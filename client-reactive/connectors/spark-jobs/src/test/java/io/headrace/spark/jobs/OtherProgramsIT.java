@@ -28,7 +28,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Spark shares streams with Flink, Pravega's client and the command line, each in a process of its own, all with their final jars. */
+/**
+ * Tests Spark's interoperability with Flink, the Pravega client and the CLI. Each runs in a separate process with its
+ * packaged jars.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
 final class OtherProgramsIT {
@@ -94,7 +97,7 @@ final class OtherProgramsIT {
 
         assertThat(byKey(values("by-flink"))).isEqualTo(byKey(events));
         assertThat(byKey(values("by-client"))).isEqualTo(byKey(events));
-        // Else the events of a key would be out of order in a stream that several of them write to.
+        // All clients must route keys identically, or per-key order would break in a shared stream.
         assertThat(segments("by-flink")).isEqualTo(segments("by-client"));
         assertThat(segments("by-spark")).isEqualTo(segments("by-client"));
     }
@@ -133,18 +136,18 @@ final class OtherProgramsIT {
         assertThat(byKey(values("copy"))).isEqualTo(byKey(events(0, 30)));
     }
 
-    /** Asks the command line, since the query has all cores of this Spark. */
+    /** Writes events and waits for the copy. Uses the CLI because the query occupies all of Spark's cores. */
     private void writeAndAwaitCopy(StreamingQuery query, int from, int to) throws Exception {
         Path file = Files.write(folder.resolve("more"), events(from, to));
         headrace("write", "shop/followed", "--key", "^[^:]*", file.toString());
         long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(3);
         while (headrace("read", "shop/copy").size() < to * KEYS) {
             assertThat(query.exception().isEmpty()).as("%s", query.exception()).isTrue();
-            assertThat(System.nanoTime()).as("patience").isLessThan(end);
+            assertThat(System.nanoTime()).as("copy deadline").isLessThan(end);
         }
     }
 
-    /** {@code key:number}, with keys that are not the same bytes in each encoding. */
+    /** Generates {@code key:number} events with non-ASCII keys, to expose charset differences. */
     private static List<String> events(int from, int to) {
         return IntStream.range(from * KEYS, to * KEYS)
                 .mapToObj(i -> "Mühle " + i % KEYS + ":" + i / KEYS)
@@ -170,13 +173,13 @@ final class OtherProgramsIT {
                 .collectAsList();
     }
 
-    /** The segment of each event. */
+    /** Returns each event's segment ID. */
     private Map<String, Long> segments(String stream) {
         return read(stream).selectExpr("CAST(value AS STRING)", "segment").collectAsList().stream()
                 .collect(Collectors.toMap(row -> row.getString(0), row -> row.getLong(1)));
     }
 
-    /** What a program has read of a stream. */
+    /** Returns the events that a program read from a stream, and deletes its output file. */
     private List<String> take(String stream) throws IOException {
         List<String> events = Files.readAllLines(folder.resolve(stream));
         Files.delete(folder.resolve(stream));
@@ -193,7 +196,7 @@ final class OtherProgramsIT {
         }
     }
 
-    /** The programs in the tests of another module, and their libraries. */
+    /** Returns the test class path of another module. */
     private static String classPath(String module) throws IOException {
         Path built = CONNECTORS.resolve(module).resolve("target");
         return built.resolve("test-classes")
@@ -201,13 +204,13 @@ final class OtherProgramsIT {
                 + Files.readString(built.resolve("libraries.txt")).strip();
     }
 
-    /** Has a program write the file {@code events} to the first stream, and read the others. */
+    /** Runs a program that writes the {@code events} file to the first stream and reads the other streams. */
     private void exchange(String classPath, String program, String... streams) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx1g",
                 "-XX:TieredStopAtLevel=1",
-                // Pravega's client sizes its pools by the cores, and starves itself when there are two.
+                // The Pravega client sizes its thread pools by CPU count and starves with only two.
                 "-XX:ActiveProcessorCount=8",
                 "-Djava.net.preferIPv4Stack=true",
                 "-Dlogback.configurationFile=" + System.getProperty("logback.configurationFile"),
@@ -225,7 +228,7 @@ final class OtherProgramsIT {
         return run(command);
     }
 
-    /** The result is what the program has printed. */
+    /** Runs a command and returns its standard output. */
     private List<String> run(List<String> command) throws Exception {
         Path output = folder.resolve("output");
         Path errors = folder.resolve("errors");
@@ -237,7 +240,7 @@ final class OtherProgramsIT {
         try {
             boolean hasEnded = process.waitFor(3, TimeUnit.MINUTES);
             assertThat(hasEnded && process.exitValue() == 0)
-                    .as("success; it said: %s", Files.readString(errors))
+                    .as("process succeeded; stderr: %s", Files.readString(errors))
                     .isTrue();
             return Files.readAllLines(output);
         } finally {

@@ -18,15 +18,15 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Spark finds the connector in a Maven repository, with {@code spark-submit --packages}. What the connector's parent refers to comes
- * from Maven Central, as for users.
+ * Verifies that {@code spark-submit --packages} resolves the connector from a Maven repository. Artifacts referenced by
+ * the parent POM come from Maven Central, as they do for users.
  */
 @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
 public final class PackagesIT {
     private static final Path CONNECTORS = Path.of("..").toAbsolutePath().normalize();
     private static final String NAME = "headrace-connector-spark";
 
-    /** Asks the server for a stream that does not exist. Spark can start public classes only. */
+    /** Reads a nonexistent stream. Public because Spark can launch only public classes. */
     public static final class Job {
         private Job() {}
 
@@ -72,7 +72,7 @@ public final class PackagesIT {
                             repository.toUri().toString(),
                             "--packages",
                             "io.headrace:" + NAME + ":" + version,
-                            // Spark has them.
+                            // Provided by Spark.
                             "--exclude-packages",
                             "org.slf4j:slf4j-api,org.jspecify:jspecify",
                             "--class",

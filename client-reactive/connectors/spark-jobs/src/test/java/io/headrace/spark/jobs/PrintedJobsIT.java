@@ -18,7 +18,10 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.Test;
 
-/** The commands, statements and programs of {@code docs/guides/spark.md}, one after the other, with the output that the page prints. */
+/**
+ * Runs the commands, statements and programs in {@code docs/guides/spark.md} in order and compares their output with
+ * the guide.
+ */
 final class PrintedJobsIT {
     private static final Path ROOT = Path.of("../../..").toAbsolutePath().normalize();
     private static final Path DISTRIBUTION = Path.of(System.getProperty("headrace.distribution"));
@@ -56,7 +59,10 @@ final class PrintedJobsIT {
         }
     }
 
-    /** The folder of the page's commands, with Spark as it is installed: the jars of this test, without what is for tests. */
+    /**
+     * Sets up the working directory for the guide's commands. Simulates a Spark installation using the class path
+     * without test-only jars.
+     */
     private void layOutFiles() throws IOException {
         Files.createSymbolicLink(folder.resolve("headrace"), DISTRIBUTION.resolve("headrace"));
         Files.createSymbolicLink(folder.resolve("examples"), ROOT.resolve("examples"));
@@ -91,7 +97,7 @@ final class PrintedJobsIT {
         return printed.toString();
     }
 
-    /** Each command is one line, and prints the lines up to the next one. */
+    /** Runs a shell transcript, in which each one-line command is followed by its expected output. */
     private void runCommands(String session, HeadraceServer server) throws Exception {
         for (String command : ("\n" + session).split("\n\\$ ", -1)) {
             if (!command.isBlank()) {
@@ -116,7 +122,7 @@ final class PrintedJobsIT {
         Process process = builder.start();
         try {
             assertThat(process.waitFor(2, TimeUnit.MINUTES))
-                    .as("%s has ended", line)
+                    .as("%s exited", line)
                     .isTrue();
             assertThat(process.exitValue()).as(Files.readString(errors)).isZero();
             return Files.readString(output).strip();
