@@ -11,7 +11,7 @@
   <name>Headrace Engine</name>
 
   <properties>
-    <!-- Simulations compute for long: all compilers. -->
+    <!-- Simulations are CPU-bound, so enable all JIT tiers. -->
     <test.compilers />
   </properties>
 
@@ -30,10 +30,8 @@
     </dependency>
   </dependencies>
 
-  <!--
-    Storages that fail. In a profile, because the jar of another module's tests is not there when tests are not even compiled,
-    as in the first start of the launcher.
-  -->
+  <!-- Fault-injecting storage. Declared in a profile because test jars do not exist when test compilation is skipped, as in the launcher's
+       build. -->
   <profiles>
     <profile>
       <id>tests</id>
@@ -61,7 +59,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <!-- A partition over a log in memory and a storage of the test's choice, for tests of remote storages. -->
+            <!-- A partition fixture with an in-memory log and pluggable storage, for the remote storage tests. -->
             <id>fixtures</id>
             <goals>
               <goal>test-jar</goal>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>headrace-persistence</artifactId>
   <name>Headrace Persistence</name>
-  <description>Where partitions keep their logs and rows: the journal, BookKeeper, RocksDB.</description>
+  <description>Storage for partition logs and rows: the journal, BookKeeper and RocksDB.</description>
 
   <dependencies>
     <dependency>
@@ -29,7 +29,7 @@
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper</artifactId>
     </dependency>
-    <!-- What a ZooKeeper server needs. -->
+    <!-- Required by the ZooKeeper server. -->
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>
       <artifactId>metrics-core</artifactId>
@@ -47,7 +47,7 @@
       <artifactId>headrace-testkit</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Makes certificates. -->
+    <!-- Generates certificates. -->
     <dependency>
       <groupId>io.headrace</groupId>
       <artifactId>headrace-security</artifactId>
@@ -62,13 +62,13 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <!-- A ZooKeeper and a bookie for tests of other modules. -->
+            <!-- ZooKeeper and bookie fixtures for other modules' tests. -->
             <id>fixtures</id>
             <goals>
               <goal>test-jar</goal>
             </goals>
             <configuration>
-              <!-- The launcher builds without tests: then the archive is empty, but others find it. -->
+              <!-- The launcher builds without tests. The test jar is then empty, but other modules must still resolve it. -->
               <skip>false</skip>
               <includes>
                 <include>io/headrace/persistence/ensemble/Test*</include>

@@ -12,7 +12,7 @@
   <name>Headrace Testkit</name>
 
   <properties>
-    <!-- Simulations compute for long: all compilers. -->
+    <!-- Simulations are CPU-bound, so enable all JIT tiers. -->
     <test.compilers />
   </properties>
 

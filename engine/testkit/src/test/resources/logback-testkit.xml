@@ -4,7 +4,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level %logger{20} %msg%n</pattern>
     </encoder>
   </appender>
-  <!-- Simulated partitions are lost thousands of times a second. -->
+  <!-- Simulated partitions fail thousands of times per second. -->
   <logger name="io.headrace.engine" level="OFF"/>
   <root level="WARN">
     <appender-ref ref="OUT"/>

@@ -1,9 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Where partitions keep their logs and rows, one package for each way: the journal of a single server, BookKeeper for
- * clusters, RocksDB for rows and checkpoints. They implement the ports of {@code engine.log} and {@code engine.state};
- * {@code ensemble} runs bookies and ZooKeeper as their authors ship them. No package here knows a socket of a client.
+ * Storage backends for partition logs and rows, one per package: the journal for a single server, BookKeeper for
+ * clusters, and RocksDB for rows and checkpoints. They implement the interfaces in {@code engine.log} and
+ * {@code engine.state}; {@code ensemble} runs stock bookies and ZooKeeper servers. None of these packages handles
+ * client connections. Each documents its own threading model.
  */
 @NullMarked
 package io.headrace.persistence;

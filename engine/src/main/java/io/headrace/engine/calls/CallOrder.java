@@ -6,15 +6,15 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Recognises outdated calls, by the latest progress that came with a call for each slot and caller. A call is outdated if
- * its caller had finished it before it made a call that is known here, or if a newer owner of the caller is known here.
+ * Detects outdated calls by tracking the latest reported progress per slot and caller. A call is outdated if the caller
+ * has already reported it as completed, or if a newer owner of the calling partition has been recorded.
  *
- * <p>Durable state of the partition that is called. What a caller undoes must stay undone, even if the call that once did it
- * arrives later. So new progress is logged together with the change that undoes something.
+ * <p>This is durable state of the receiving partition. A delayed call must not reapply a change that the caller has
+ * since reverted, so new progress is logged together with the reverting change.
  */
 public final class CallOrder {
 
-    /** Receives marks. */
+    /** Visitor for the progress marks. */
     @FunctionalInterface
     public interface Visitor {
         void mark(int slot, int caller, long owner, Progress progress);
@@ -24,7 +24,7 @@ public final class CallOrder {
 
     private final NavigableMap<Long, Mark> marks = new TreeMap<>();
 
-    /** Whether a call must not have any effect (any more). */
+    /** Returns whether the call is outdated and must be ignored. */
     public boolean isOutdated(int slot, CallStamp stamp) {
         Mark mark = marks.get(key(slot, stamp.caller()));
         return mark != null
@@ -32,7 +32,10 @@ public final class CallOrder {
                         || (stamp.owner() == mark.owner && mark.progress.isDoneWith(stamp.number())));
     }
 
-    /** Whether a call, which is not outdated, carries newer progress, which may outdate earlier calls. */
+    /**
+     * Returns whether the call carries newer progress, which may invalidate earlier calls. The call itself must not be
+     * outdated.
+     */
     public boolean isAhead(int slot, CallStamp stamp) {
         Mark mark = marks.get(key(slot, stamp.caller()));
         return mark == null || stamp.owner() > mark.owner || stamp.progress().isBeyond(mark.progress);
@@ -42,12 +45,12 @@ public final class CallOrder {
         marks.put(key(slot, caller), new Mark(owner, progress));
     }
 
-    /** Number of known pairs of slot and caller. */
+    /** Returns the number of tracked (slot, caller) pairs. */
     public int size() {
         return marks.size();
     }
 
-    /** Visits all marks, always in the same order. */
+    /** Visits all marks in a deterministic order. */
     public void forEach(Visitor visitor) {
         marks.forEach((key, mark) -> visitor.mark((int) (key >> 32), key.intValue(), mark.owner, mark.progress));
     }

@@ -5,19 +5,19 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Identifies a call, and tells which calls its caller has finished.
+ * Identifies a call and reports which calls the caller has completed.
  *
- * @param caller number of the {@code streams} partition that calls
- * @param owner number of the caller's present owner: above that of every owner before
- * @param number of the call, above that of every earlier call of this owner; the same when the call is repeated
- * @param progress which of its calls concerning the same slot this owner has finished
+ * @param caller the number of the calling {@code streams} partition
+ * @param owner identifies the calling partition's current owner; increases with each new owner
+ * @param number the call's sequence number; strictly increasing per owner and unchanged on retry
+ * @param progress the calls to the same slot that this owner has completed
  */
 public record CallStamp(int caller, long owner, long number, Progress progress) {
 
     /**
-     * The calls that an owner has finished: all with numbers below {@code issued}, except those in {@code open}.
+     * The calls that an owner has completed: all sequence numbers below {@code issued}, except those in {@code open}.
      *
-     * @param open numbers of calls that are under way, ascending; they are few
+     * @param open the sequence numbers of the few in-flight calls, in ascending order
      */
     public record Progress(long issued, List<Long> open) {
         public Progress {
@@ -28,7 +28,10 @@ public record CallStamp(int caller, long owner, long number, Progress progress) 
             return number < issued && Collections.binarySearch(open, number) < 0;
         }
 
-        /** Whether this is later than other progress of the same owner: finished calls stay finished, so fewer are open. */
+        /**
+         * Returns whether this progress is newer than {@code other}, which must be from the same owner. Calls are never
+         * reopened, so for equal {@code issued} the newer progress has fewer open calls.
+         */
         boolean isBeyond(Progress other) {
             return issued > other.issued || (issued == other.issued && open.size() < other.open.size());
         }

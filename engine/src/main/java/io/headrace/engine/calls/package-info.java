@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Calls from partition to partition: recognises those that must have no effect because they come late, twice, or from a
- * former owner. Runs on the loops of both partitions; knows nothing of what is called, and uses no clock.
+ * Ordering of calls between partitions: detects delayed calls, duplicates and calls from a previous owner, which must
+ * be ignored. Runs on the event loops of both partitions and depends on neither call contents nor clocks.
  */
 @NullMarked
 package io.headrace.engine.calls;

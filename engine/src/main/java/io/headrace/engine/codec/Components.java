@@ -13,14 +13,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The components of a record, in order.
+ * Serializes a record's components in declaration order.
  *
- * <p>Reflection takes about a tenth of a microsecond for a record. Method handles would be two to three times as fast, but
- * making them would add a seventh of a second to each start.
+ * <p>Reflection costs about 100 ns per record. Method handles would be two to three times faster, but creating them
+ * would add about 140 ms to startup.
  */
 final class Components {
 
-    /** @param since the version that it came with */
+    /** @param since the format version that introduced the component */
     private record Component(String name, Method accessor, Form form, boolean isNullable, int since) {
 
         static Component of(RecordComponent component) {
@@ -42,7 +42,7 @@ final class Components {
             if (part != null) {
                 form.write(out, part);
             } else if (!isNullable) {
-                throw new IllegalArgumentException("there is no " + name + " in " + record);
+                throw new IllegalArgumentException(name + " must not be null in " + record);
             }
         }
 
@@ -80,18 +80,19 @@ final class Components {
             constructor.setAccessible(true);
             return constructor;
         } catch (NoSuchMethodException e) {
-            throw new IllegalArgumentException(type + " is no record", e);
+            throw new IllegalArgumentException(type + " is not a record", e);
         }
     }
 
-    /** @throws IllegalArgumentException if older bytes could not be read */
+    /** @throws IllegalArgumentException if the record cannot be read from older format versions */
     Form form() {
         int latest = 1;
         for (Component component : components) {
             if (component.since < latest
                     || (component.since > 1 && !component.isNullable && component.form.absent() == null)) {
-                throw new IllegalArgumentException("\"" + component.layout() + "\" of " + type
-                        + " must stand behind all earlier components, and be @Nullable if it has no zero");
+                throw new IllegalArgumentException("component \"" + component.layout() + "\" of " + type
+                        + " must be declared after all older components, and must be @Nullable if its type has no"
+                        + " default value");
             }
             latest = component.since;
         }
@@ -112,7 +113,7 @@ final class Components {
                 component.write(out, record);
             }
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("cannot write " + record, e);
+            throw new IllegalStateException("cannot serialize " + record, e);
         }
     }
 
@@ -125,9 +126,9 @@ final class Components {
             return constructor.newInstance(parts);
         } catch (InvocationTargetException e) {
             throw Form.corrupt(
-                    "there is no " + Form.nameOf(type) + " of " + Arrays.toString(parts) + ": " + e.getCause());
+                    "invalid " + Form.nameOf(type) + " components " + Arrays.toString(parts) + ": " + e.getCause());
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("cannot make a " + type, e);
+            throw new IllegalStateException("cannot instantiate " + type, e);
         }
     }
 }

@@ -23,12 +23,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The durable form of one type, as {@link RecordCodec} describes it.
+ * The serialized form of one type, as specified in {@link RecordCodec}.
  *
- * @param layout components or constants; empty for types that cannot change
- * @param parts of which this consists
- * @param version the latest that a component of this, or of a part, came with
- * @param absent what a component has where the bytes are older than it; null if only null will do
+ * @param layout the components or constants; empty for types that cannot change
+ * @param parts the forms of the nested types
+ * @param version the highest version of any component, including nested ones
+ * @param absent the default value for data written before the component was added; null if the type has no default
  */
 record Form(
         String name,
@@ -40,7 +40,7 @@ record Form(
         Reader reader) {
 
     interface Reader {
-        /** Reads a value from bytes of some version, which says which components they have. */
+        /** Reads a value. The format version determines which components are present. */
         Object read(ByteBuf in, int version);
     }
 
@@ -64,7 +64,7 @@ record Form(
             UUID.class,
             scalar("UUID", null, Form::writeId, in -> new UUID(in.readLong(), in.readLong())));
 
-    /** Records, enums and sealed interfaces. Each is looked at when it is first needed, so that a start is not. */
+    /** Forms of records, enums and sealed interfaces, computed lazily to keep startup fast. */
     private static final ClassValue<Form> CLASSES = new ClassValue<>() {
         @Override
         protected Form computeValue(Class<?> type) {
@@ -95,7 +95,7 @@ record Form(
         } else if (collection.startsWith(SortedMap.class.getName())) {
             return map(parts.get(0), parts.get(1));
         }
-        throw new IllegalArgumentException("no durable form is known for " + type);
+        throw new IllegalArgumentException("cannot serialize unsupported type " + type);
     }
 
     void write(ByteBuf out, Object value) {
@@ -106,7 +106,7 @@ record Form(
         return reader.read(in, bytesVersion);
     }
 
-    /** Adds this type and all that it consists of, by name, with their components or constants. */
+    /** Adds the layouts of this type and all nested types to {@code types}, keyed by type name. */
     void describe(Map<String, String> types) {
         if (!layout.isEmpty()) {
             types.put(name, layout);
@@ -114,7 +114,7 @@ record Form(
         parts.forEach(part -> part.describe(types));
     }
 
-    /** Without the package, but with the type that it is declared in. */
+    /** Returns the type name, including enclosing types but not the package. */
     static String nameOf(Class<?> type) {
         return type.getName().substring(type.getPackageName().length() + 1).replace('$', '.');
     }
@@ -135,7 +135,7 @@ record Form(
         return new Form(name, "", List.of(), 1, absent, writer, (in, version) -> reader.apply(in));
     }
 
-    @SuppressWarnings("EnumOrdinal") // as RecordCodec documents; its layout() has the constants
+    @SuppressWarnings("EnumOrdinal") // ordinals are part of the format; RecordCodec.layout() lists the constants
     private static Form constants(Class<?> type) {
         Object[] constants = type.getEnumConstants();
         return new Form(
@@ -148,7 +148,7 @@ record Form(
                 (in, version) -> {
                     int ordinal = in.readUnsignedByte();
                     if (ordinal >= constants.length) {
-                        throw corrupt("there is no constant " + ordinal + " of " + nameOf(type));
+                        throw corrupt("unknown " + nameOf(type) + " ordinal " + ordinal);
                     }
                     return constants[ordinal];
                 });
@@ -198,11 +198,14 @@ record Form(
                 });
     }
 
-    /** A number of elements, or bytes. An element has a byte at least, so damaged bytes cannot ask for much memory. */
+    /**
+     * Reads an element or byte count. Every element takes at least one byte, so checking against the remaining bytes
+     * prevents corrupt input from causing a large allocation.
+     */
     private static int readCount(ByteBuf in) {
         int count = in.readInt();
         if (count < 0 || count > in.readableBytes()) {
-            throw corrupt("the count " + count + " is impossible, with " + in.readableBytes() + " bytes left");
+            throw corrupt("invalid count " + count + ", remaining bytes: " + in.readableBytes());
         }
         return count;
     }

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The types that a sealed interface permits, itself or through others, by their {@link TypeId}. */
+/** Indexes the direct and indirect subtypes of a sealed interface by {@link TypeId}. */
 final class PermittedTypes {
     private static final int MAX_ID = 127;
 
@@ -17,7 +17,7 @@ final class PermittedTypes {
 
     PermittedTypes(Class<?> type) {
         if (!type.isSealed()) {
-            throw new IllegalArgumentException("no durable form is known for " + type);
+            throw new IllegalArgumentException("cannot serialize unsupported type " + type);
         }
         this.name = Form.nameOf(type);
         add(type);
@@ -30,7 +30,8 @@ final class PermittedTypes {
                 add(permitted);
             } else if (id != null) {
                 if (id.value() < 1 || id.value() > MAX_ID || byId.put(id.value(), permitted) != null) {
-                    throw new IllegalArgumentException(permitted + " needs a number of its own from 1 to " + MAX_ID);
+                    throw new IllegalArgumentException(
+                            permitted + " must have a unique @TypeId between 1 and " + MAX_ID + ", got " + id.value());
                 }
                 ids.put(permitted, id.value());
             }
@@ -40,7 +41,7 @@ final class PermittedTypes {
     int idOf(Object value) {
         Integer id = ids.get(value.getClass());
         if (id == null) {
-            throw new IllegalArgumentException("this " + name + " has no durable form: " + value);
+            throw new IllegalArgumentException("cannot serialize " + name + " without a @TypeId: " + value);
         }
         return id;
     }
@@ -52,12 +53,12 @@ final class PermittedTypes {
     Form form(int id) {
         Class<?> type = byId.get(id);
         if (type == null) {
-            throw Form.corrupt("there is no " + name + " of type " + id);
+            throw Form.corrupt("unknown " + name + " type ID " + id);
         }
         return Form.of(type);
     }
 
-    /** The form of a component that may be any of these types. */
+    /** Returns the form for a component that can hold any of the permitted types. */
     Form form() {
         Map<Integer, String> names = new TreeMap<>();
         ids.forEach((type, id) -> names.put(id, Form.nameOf(type)));

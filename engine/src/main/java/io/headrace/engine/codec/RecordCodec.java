@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Writes and reads the records that a sealed interface permits, each in a durable form that follows from its components.
- * Numbers are big-endian, and of a fixed size, so that the size of a row tells what it takes on the heap:
+ * Serializes the records permitted by a sealed interface, in a format derived from their components. Numbers are
+ * big-endian and fixed-width, so a row's serialized size approximates its heap usage:
  *
  * <pre>
  * value         u8 version | components in order
@@ -21,9 +21,9 @@ import java.util.TreeMap;
  *               if it is {@code @Nullable}: u8 0 for null, else 1 | as above
  * </pre>
  *
- * <p><b>Changes.</b> A component may be added behind all others of its record, with {@link Since}; an enum may get more
- * constants at its end. Everything else would give existing bytes another meaning. {@link #layout} is there for tests that
- * notice it.
+ * <p><b>Compatibility.</b> A component may be appended to a record if it is annotated with {@link Since}, and constants
+ * may be appended to an enum. Any other change would alter the meaning of existing data. Tests use {@link #layout} to
+ * detect such changes.
  *
  * @param <T> the sealed interface
  */
@@ -31,13 +31,19 @@ public final class RecordCodec<T> {
     private final Class<T> type;
     private final PermittedTypes permitted;
 
-    /** @throws IllegalArgumentException if {@code type} is not sealed, or a {@link TypeId} comes twice */
+    /**
+     * Creates a codec for a sealed interface.
+     *
+     * @throws IllegalArgumentException if {@code type} is not sealed or a {@link TypeId} is duplicated
+     */
     public RecordCodec(Class<T> type) {
         this.type = type;
         this.permitted = new PermittedTypes(type);
     }
 
-    /** The {@link TypeId} of a value. It is needed to read the value, and {@link #write} does not write it. */
+    /**
+     * Returns the value's {@link TypeId}. The ID is required to read the value, but {@link #write} does not include it.
+     */
     public int typeId(T value) {
         return permitted.idOf(value);
     }
@@ -48,7 +54,7 @@ public final class RecordCodec<T> {
         form.write(out, value);
     }
 
-    /** A record for the log, of the type {@link #typeId}. */
+    /** Serializes the value into a log record whose type is {@link #typeId}. */
     public LogRecord record(T value) {
         ByteBuf body = Unpooled.buffer();
         write(body, value);
@@ -56,9 +62,9 @@ public final class RecordCodec<T> {
     }
 
     /**
-     * Reads a value; {@code in} may go on behind it.
+     * Reads one value, leaving any trailing bytes in {@code in}.
      *
-     * @throws LogException if the bytes are damaged or of a later version
+     * @throws LogException if the data is corrupt or has a newer format version
      */
     public T read(int typeId, ByteBuf in) {
         Form form = permitted.form(typeId);
@@ -66,15 +72,17 @@ public final class RecordCodec<T> {
             int version = in.readUnsignedByte();
             if (version < 1 || version > form.version()) {
                 throw Form.corrupt(
-                        "a " + form.name() + " has version " + version + ", this program knows " + form.version());
+                        "unsupported " + form.name() + " version " + version + " (latest is " + form.version() + ")");
             }
             return type.cast(form.read(in, version));
         } catch (IndexOutOfBoundsException e) {
-            throw new LogException(LogException.Kind.CORRUPT, "a " + form.name() + " ends too early", e);
+            throw new LogException(LogException.Kind.CORRUPT, form.name() + " is truncated", e);
         }
     }
 
-    /** Describes all that the bytes of values depend on: a line for each type, with its components or constants. */
+    /**
+     * Returns the schema that determines the serialized form: one line per type, listing its components or constants.
+     */
     public String layout() {
         Map<String, String> types = new TreeMap<>();
         permitted.form().describe(types);

@@ -7,11 +7,11 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * The version of the durable form, from 2 on, that a component of a record came with. In bytes of earlier versions it is
- * null, zero, false, or empty.
+ * The format version (2 or higher) that introduced a record component. When older data is read, the component defaults
+ * to null, zero, false or empty.
  *
- * <p>Versions count for all types together, since records contain each other: a change takes a number above all those that
- * have been released.
+ * <p>Because records can be nested, all types share one version sequence. A change must use a version higher than any
+ * released one.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)

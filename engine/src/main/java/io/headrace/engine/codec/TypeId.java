@@ -7,8 +7,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Number of a permitted type in the durable form of its sealed type, 1 to 127. It is never used again for another type. A
- * type without a number has no durable form.
+ * The ID (1 to 127) of a permitted subtype in the serialized form of its sealed type. IDs must never be reused. A type
+ * without an ID cannot be serialized.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The durable form of Java records, which follows from their components: see {@code RecordCodec}. Used for what is logged
- * and kept about streams, and for the records of segments that do not carry clients' data.
+ * Binary serialization of Java records, derived from their components; see {@code RecordCodec}. Used for logged and
+ * stored stream metadata, and for segment records that carry no client data.
  */
 @NullMarked
 package io.headrace.engine.codec;

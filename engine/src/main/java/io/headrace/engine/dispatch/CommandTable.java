@@ -4,11 +4,11 @@ package io.headrace.engine.dispatch;
 import io.headrace.engine.partition.ReplyTo;
 
 /**
- * The handlers of commands, by type.
+ * Dispatches commands to handlers by type.
  *
- * @param <C> the sealed interface of all commands
- * @param <R> type of replies
- * @param <X> what handlers need beside the command, such as the turn
+ * @param <C> the sealed command interface
+ * @param <R> the reply type
+ * @param <X> the context passed to handlers, such as the turn
  */
 public final class CommandTable<C, R, X> {
 
@@ -29,9 +29,9 @@ public final class CommandTable<C, R, X> {
     }
 
     /**
-     * Checks that there is a handler for each type of command.
+     * Verifies that every command type has a handler.
      *
-     * @throws IllegalStateException if one is missing
+     * @throws IllegalStateException if a handler is missing
      */
     public void check() {
         handlers.check();

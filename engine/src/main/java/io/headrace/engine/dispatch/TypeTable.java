@@ -5,10 +5,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * One entry for each type that a sealed interface permits, itself or through others.
+ * Maps each direct or indirect subtype of a sealed interface to an entry.
  *
  * @param <T> the sealed interface
- * @param <V> type of the entries
+ * @param <V> the entry type
  */
 public final class TypeTable<T, V> {
     private final Class<T> sealed;
@@ -21,18 +21,18 @@ public final class TypeTable<T, V> {
     /**
      * Adds an entry.
      *
-     * @throws IllegalStateException if there is one for this type
+     * @throws IllegalStateException if the type already has an entry
      */
     public <S extends T> void put(Class<S> type, V entry) {
         if (entries.put(type, entry) != null) {
-            throw new IllegalStateException("there are two entries for " + type);
+            throw new IllegalStateException("duplicate entry for " + type);
         }
     }
 
     public V get(T value) {
         V entry = entries.get(value.getClass());
         if (entry == null) {
-            throw new IllegalArgumentException("there is no entry for " + value.getClass());
+            throw new IllegalArgumentException("no entry for " + value.getClass());
         }
         return entry;
     }
@@ -51,7 +51,7 @@ public final class TypeTable<T, V> {
             if (permitted.isSealed()) {
                 check(permitted);
             } else if (!entries.containsKey(permitted)) {
-                throw new IllegalStateException("there is no entry for " + permitted);
+                throw new IllegalStateException("no entry for " + permitted);
             }
         }
     }

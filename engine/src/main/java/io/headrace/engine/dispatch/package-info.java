@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Tables that say, for each type that a sealed interface permits, what is to be done with it. They take the place of long
- * chains of {@code instanceof}, and report a type that has been forgotten when they are made.
+ * Dispatch tables keyed by the subtypes of a sealed interface. They replace long {@code instanceof} chains and detect
+ * unhandled types during initialization.
  */
 @NullMarked
 package io.headrace.engine.dispatch;

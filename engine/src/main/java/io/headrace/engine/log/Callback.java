@@ -4,8 +4,8 @@ package io.headrace.engine.log;
 import java.util.function.Consumer;
 
 /**
- * Receives the answer of an asynchronous port. Exactly one of the two methods is called, once, on the loop of the partition
- * that asked.
+ * Receives the result of an asynchronous operation. Exactly one of the two methods is called, once, on the calling
+ * partition's event loop.
  */
 public interface Callback<T> {
 

@@ -2,9 +2,9 @@
 package io.headrace.engine.log;
 
 /**
- * The state of a partition at one point of its log, stored outside the log.
+ * A partition's state at a given log position, stored outside the log.
  *
- * @param location where a {@link CheckpointStore} finds it; opaque
- * @param frame the last frame whose records it contains
+ * @param location an opaque location within the {@link CheckpointStore}
+ * @param frame the last frame included in the checkpoint
  */
 public record Checkpoint(String location, long frame) {}

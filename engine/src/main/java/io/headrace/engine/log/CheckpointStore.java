@@ -3,15 +3,15 @@ package io.headrace.engine.log;
 
 import io.headrace.engine.partition.Loop;
 
-/** Keeps the checkpoints of all partitions, outside their logs. */
+/** Stores the checkpoints of all partitions, separately from their logs. */
 public interface CheckpointStore {
 
     /**
-     * Opens the checkpoints of a partition for one owner. Nothing is read yet, and nothing of a former owner is touched.
+     * Opens a partition's checkpoints for one owner, without reading data or modifying that of previous owners.
      *
-     * @param epoch the owner's epoch, from its log; it keeps apart what different owners store
-     * @param withRows whether the state has rows; if not, {@link PartitionCheckpoints#base} is empty and stays so
-     * @param loop where callbacks run
+     * @param epoch the owner's log epoch, which separates the data of different owners
+     * @param withRows whether the state has rows; if false, {@link PartitionCheckpoints#base} is always empty
+     * @param loop the event loop on which callbacks run
      */
     PartitionCheckpoints open(String partition, long epoch, boolean withRows, Loop loop);
 }

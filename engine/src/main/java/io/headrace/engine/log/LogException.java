@@ -2,9 +2,9 @@
 package io.headrace.engine.log;
 
 /**
- * A log or checkpoint operation failed. Whatever the kind, the partition that sees it on an append is discarded and
- * recovered from the log; {@link Kind#FENCED} says that another owner has taken over, so that this process must not try
- * again by itself.
+ * Signals that a log or checkpoint operation failed. After any append failure, the partition is discarded and recovered
+ * from the log. {@link Kind#FENCED} means that another owner has taken over, so this process must not retry
+ * automatically.
  */
 public final class LogException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -12,11 +12,11 @@ public final class LogException extends RuntimeException {
     public enum Kind {
         /** A newer epoch owns the log. */
         FENCED,
-        /** Storage could not be reached or did not answer in time: the outcome is unknown. */
+        /** Storage was unreachable or timed out. The outcome is unknown. */
         UNAVAILABLE,
-        /** This machine's own disk has failed or is full: an owner elsewhere may fare better. */
+        /** The local disk has failed or is full. An owner on another node may succeed. */
         LOCAL,
-        /** The bytes that were read are not those that were written. Never taken for "absent". */
+        /** The data read differs from the data written. Corrupt data must never be treated as absent. */
         CORRUPT
     }
 

@@ -2,11 +2,11 @@
 package io.headrace.engine.log;
 
 /**
- * Append statistics of one log since it was opened. Only its owner's loop writes them, without any memory ordering, so
- * other threads see numbers that were true a moment ago.
+ * Append statistics for one log since it was opened. Updated only on the owner's event loop, without synchronization,
+ * so other threads may read slightly stale values.
  */
 public final class LogNumbers {
-    /** Upper bounds of the buckets of latencies, in microseconds; there is one more bucket without a bound. */
+    /** Upper bounds of the latency buckets, in microseconds. One additional bucket is unbounded. */
     private static final long[] BOUNDS = {
         100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 1_000_000, 2_500_000
     };
@@ -21,12 +21,12 @@ public final class LogNumbers {
     private int pendingFrames;
     private long pendingBytes;
 
-    /** To be written by the loop of the log's owner. */
+    /** Creates empty statistics, which must be updated only on the log owner's event loop. */
     public LogNumbers(String partition) {
         this.partition = partition;
     }
 
-    /** A frame was acknowledged, {@code frameNanos} nanoseconds after it was given to the log. */
+    /** Records a frame that was acknowledged with a latency of {@code frameNanos} nanoseconds. */
     public void appended(int frameBytes, long frameNanos) {
         frames++;
         bytes += frameBytes;
@@ -42,7 +42,7 @@ public final class LogNumbers {
         return bucket;
     }
 
-    /** So much is given to the log now and not acknowledged. */
+    /** Sets the current number of unacknowledged frames and bytes. */
     public void pending(int nowFrames, long nowBytes) {
         pendingFrames = nowFrames;
         pendingBytes = nowBytes;
@@ -52,7 +52,7 @@ public final class LogNumbers {
         return partition;
     }
 
-    /** Upper bounds of {@link #buckets}, in seconds; the last one is infinite. */
+    /** Returns the upper bounds of {@link #buckets}, in seconds. The last bound is infinite. */
     public static double[] boundsInSeconds() {
         double[] seconds = new double[BOUNDS.length + 1];
         for (int i = 0; i < BOUNDS.length; i++) {
@@ -62,27 +62,27 @@ public final class LogNumbers {
         return seconds;
     }
 
-    /** Number of acknowledged frames by latency, from being given to the log until the acknowledgement. */
+    /** Returns the frame count per latency bucket, measured from append to acknowledgement. */
     public long[] buckets() {
         return buckets.clone();
     }
 
-    /** Sum of these latencies, in seconds. */
+    /** Returns the sum of all append latencies, in seconds. */
     public double seconds() {
         return nanos / 1e9;
     }
 
-    /** Number of acknowledged frames. */
+    /** Returns the number of acknowledged frames. */
     public long frames() {
         return frames;
     }
 
-    /** Bytes of the acknowledged frames. */
+    /** Returns the total size of the acknowledged frames, in bytes. */
     public long bytes() {
         return bytes;
     }
 
-    /** Frames given to the log that are not acknowledged yet. */
+    /** Returns the number of unacknowledged frames. */
     public int pendingFrames() {
         return pendingFrames;
     }

@@ -4,23 +4,23 @@ package io.headrace.engine.log;
 import io.headrace.engine.partition.Loop;
 import java.util.function.BooleanSupplier;
 
-/** All partition logs of a cluster. */
+/** Provides access to all partition logs of a cluster. */
 public interface LogStore {
 
     /**
-     * Takes over the log of a partition, creating it if there is none: raises its epoch by compare-and-set, fences the
-     * former owner and establishes which frames survive. After {@code opened} is called no former owner can have another
-     * frame acknowledged.
+     * Takes over a partition's log, creating it if necessary. Increments the epoch by compare-and-set, fences the
+     * previous owner and determines which frames survive. Once {@code opened} is called, no further frames are
+     * acknowledged to previous owners.
      *
-     * @param partition name of the partition: letters, digits and {@code -}
-     * @param loop where callbacks of this log run
-     * @param wanted asked on the loop right before the log is taken from its owner; false if the caller has given up
-     *     meanwhile, and the log must not be taken
-     * @param opened fails with {@link LogException}; opening may then be tried again
+     * @param partition the partition name: letters, digits and {@code -}
+     * @param loop the event loop on which the log's callbacks run
+     * @param wanted checked on the event loop just before the current owner is fenced; returning false cancels the
+     *     operation
+     * @param opened receives the log, or a {@link LogException}, after which the call may be retried
      */
     void open(String partition, Loop loop, BooleanSupplier wanted, Callback<PartitionLog> opened);
 
-    /** Takes over the log of a partition in any case. */
+    /** Takes over a partition's log unconditionally. */
     default void open(String partition, Loop loop, Callback<PartitionLog> opened) {
         open(partition, loop, () -> true, opened);
     }

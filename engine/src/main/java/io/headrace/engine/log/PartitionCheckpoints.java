@@ -8,60 +8,63 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checkpoints of one partition, as one owner restores and takes them. A checkpoint consists of a snapshot, written as
- * one run of bytes, and all rows of the {@link #base}. It takes effect when the log's descriptor names it
- * ({@link PartitionLog#publish}). After a crash before that, the former checkpoints are still in force.
+ * Saves and restores a partition's checkpoints on behalf of one owner. A checkpoint consists of a snapshot, written as
+ * one byte sequence, and all rows of the {@link #base}. It takes effect when it is published in the log descriptor
+ * ({@link PartitionLog#publish}); after an earlier crash, the previous checkpoints remain valid.
  *
- * <p>All methods are called on the owner's loop and never block.
+ * <p>All methods are called on the owner's event loop and never block.
  */
 public interface PartitionCheckpoints {
 
     /**
-     * Restores the base as it was at a checkpoint. May be called again, with another checkpoint, after it has failed.
+     * Restores the base from a checkpoint. After a failure, this method may be called again with another checkpoint.
      *
-     * @param checkpoint null for a base without rows
-     * @param restored receives the snapshot, empty if there is no checkpoint; the receiver releases it. Fails with CORRUPT
-     *     if a part of the checkpoint is damaged or missing, and names that part; a damaged checkpoint is never taken for an
-     *     empty one
+     * @param checkpoint the checkpoint, or null for an empty base
+     * @param restored receives the snapshot (empty if there is no checkpoint) and must release it. Fails with CORRUPT,
+     *     identifying the affected part, if any part is corrupt or missing; a corrupt checkpoint is never treated as
+     *     empty
      */
     void restore(@Nullable Checkpoint checkpoint, Callback<ByteBuf> restored);
 
-    /** The rows below all layers. To be used once restored. */
+    /** Returns the rows beneath all layers. Valid only after {@link #restore} has completed. */
     StateBase base();
 
     /**
-     * Writes a layer into the base, for this owner only: another owner sees it once it is part of a checkpoint. After a
-     * failure the base may have some of the layer's changes, and a layer with at least the same changes must be written
-     * again.
+     * Writes a layer to the base. The changes are not visible to other owners until they are part of a checkpoint. A
+     * failed write may be partially applied and must be retried with a layer that contains at least the same changes.
      *
-     * @param written fails with CORRUPT if the base is unlikely to take any more changes: the next owner gets a new one
+     * @param written fails with CORRUPT if the base is unlikely to accept further writes; the next owner gets a new
+     *     base
      */
     void write(Layer layer, Callback<Done> written);
 
     /**
-     * Stores a checkpoint durably: the snapshot, and the base with all layers that were written before this call, and with
-     * none that is written afterwards. One at a time.
+     * Durably stores a checkpoint consisting of the snapshot and the base, including exactly the layers written before
+     * this call. Only one save may be in progress at a time.
      *
-     * @param frame the last frame that it contains
-     * @param snapshot ownership passes to the store
-     * @param saved fails with LOCAL if another owner may still be able to store one
+     * @param frame the last frame included in the checkpoint
+     * @param snapshot the snapshot; ownership passes to the store
+     * @param saved fails with LOCAL if another owner may still be able to store a checkpoint
      */
     void save(long frame, ByteBuf snapshot, Callback<Checkpoint> saved);
 
     /**
-     * Called when the log's descriptor has changed: deletes the data that none of its checkpoints needs. A failure is logged
-     * by the store, and a later owner tries again.
+     * Deletes unreferenced checkpoint data after the log descriptor has changed. Failures are logged, and a later owner
+     * retries the deletion.
      *
-     * @param kept the checkpoints that the descriptor names now
-     * @param dropped the checkpoints that it no longer names
+     * @param kept the checkpoints now listed in the descriptor
+     * @param dropped the checkpoints removed from the descriptor
      */
     void published(List<Checkpoint> kept, List<Checkpoint> dropped);
 
-    /** Whether a published checkpoint is known to be beyond repair. The owner then takes new ones until it has been replaced. */
+    /**
+     * Returns whether a published checkpoint is known to be irreparably corrupt. If so, the owner takes new checkpoints
+     * until it is replaced.
+     */
     default boolean isCorrupt() {
         return false;
     }
 
-    /** Releases everything, because the owner is gone. No callback is called afterwards. */
+    /** Releases all resources. No callbacks are invoked afterwards. */
     void close();
 }

@@ -6,84 +6,89 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of one partition, opened by one owner. Frames are numbered from 1 without gaps over the whole life of the
- * partition, across owners and ledgers. All methods are called on the owner's loop and never block.
+ * A partition's log, opened by one owner. Frames are numbered consecutively from 1 for the lifetime of the partition,
+ * across owners and ledgers. All methods are called on the owner's event loop and never block.
  *
- * <p>Any failure of an append is final: no later append of this owner may succeed, and the owner must discard its
- * state and open the log anew.
+ * <p>An append failure is fatal: no later append by this owner may succeed, and the owner must discard its state and
+ * reopen the log.
  */
 public interface PartitionLog {
-    /** How many checkpoints are kept: one to recover from, and one in case that is damaged. */
+    /** The number of retained checkpoints: the newest, and a fallback in case it is corrupt. */
     int MAX_CHECKPOINTS = 2;
 
-    /** Epoch of this owner: above that of every former owner. At least 1. */
+    /** Returns this owner's epoch, which is at least 1 and greater than that of any previous owner. */
     long epoch();
 
-    /** Number of the oldest frame that can still be read; {@link #nextFrame()} if there is none. */
+    /** Returns the number of the oldest readable frame, or {@link #nextFrame()} if the log is empty. */
     long firstFrame();
 
-    /** Number that the next appended frame must have. Fixed at opening, then advanced by {@link #append}. */
+    /**
+     * Returns the number of the next frame to append. Determined when the log is opened and advanced by
+     * {@link #append}.
+     */
     long nextFrame();
 
     /**
-     * The checkpoints to recover from, newest first, at most {@value #MAX_CHECKPOINTS}: if the first is damaged, the next
-     * one will do. Empty if the whole log is to be replayed.
+     * Returns up to {@value #MAX_CHECKPOINTS} checkpoints to recover from, newest first. If one is corrupt, recovery
+     * falls back to the next. An empty list means that the whole log must be replayed.
      */
     List<Checkpoint> checkpoints();
 
     /**
-     * Appends a frame. Completions may arrive in any order; a frame counts as durable once its completion and those of
-     * all frames before it have arrived.
+     * Appends a frame. Appends may complete in any order; a frame is durable once its append and all earlier appends
+     * have completed.
      *
-     * @param frame must equal {@link #nextFrame()}
+     * @param frame the frame number; must equal {@link #nextFrame()}
      * @param bytes the encoded frame, at most {@link io.headrace.engine.partition.Frame#MAX_BYTES}; ownership passes to
-     *     the log, which releases it when it no longer needs it
+     *     the log
      */
     void append(long frame, ByteBuf bytes, Callback<Done> appended);
 
     /**
-     * Why no append can succeed any more, as soon as that is known; null while it is not. For an owner that has nothing to
-     * append; one that appends is told by its callback as well.
+     * Returns the failure that prevents further appends, or null if none is known. This lets an idle owner detect the
+     * failure, which is also reported to append callbacks.
      */
     default @Nullable LogException failure() {
         return null;
     }
 
     /**
-     * Reads frames in order, starting with {@code frame}: at least one, then as many as fit in {@code maxBytes}. Only
-     * durable frames may be asked for.
+     * Reads consecutive frames starting at {@code frame}: as many as fit in {@code maxBytes}, but at least one. Only
+     * durable frames may be read.
      *
-     * @param read receives the encoded frames; the receiver releases them. Fails with {@link LogException.Kind#CORRUPT}
-     *     if a frame that must exist cannot be read back as written
+     * @param read receives the encoded frames and must release them. Fails with {@link LogException.Kind#CORRUPT} if an
+     *     expected frame is missing or corrupt
      */
     void read(long frame, int maxBytes, Callback<List<ByteBuf>> read);
 
     /**
-     * Publishes checkpoints by compare-and-set, in place of those before, so that the next owner recovers from the first of
-     * them.
+     * Replaces the published checkpoints by compare-and-set. The next owner recovers from the first one in the list.
      *
-     * @param checkpoints newest first, 1 to {@value #MAX_CHECKPOINTS}
+     * @param checkpoints 1 to {@value #MAX_CHECKPOINTS} checkpoints, newest first
      * @param published fails with {@link LogException.Kind#FENCED} if this owner has been replaced
      */
     void publish(List<Checkpoint> checkpoints, Callback<Done> published);
 
-    /** Allows frames below {@code frame} to be deleted. Storage is freed in units of ledgers, when convenient. */
+    /** Allows frames below {@code frame} to be deleted. Storage is freed lazily, in whole ledgers. */
     void truncate(long frame, Callback<Done> truncated);
 
     /**
-     * Frames below this one are in the way of a log that has outgrown its budget: the owner should move their data elsewhere
-     * now, and {@link #truncate}. If this is not 0, new data should not stay in the log either, but move while it is in memory.
-     * 0 while the log has room, or has no budget.
+     * Returns the frame below which space must be reclaimed because the log exceeds its budget, or 0 if the log has
+     * free space or no budget. The owner should move data out of those frames promptly and call {@link #truncate}.
+     * While the value is nonzero, new data should also be moved out of the log while it is still in memory.
      */
     default long reclaimBelow() {
         return 0;
     }
 
-    /** Whether writers are paused until the log is truncated to {@link #reclaimBelow}, so that checkpoints are urgent. */
+    /**
+     * Returns whether writers are paused until the log is truncated to {@link #reclaimBelow}, which makes checkpoints
+     * urgent.
+     */
     default boolean isShortOfSpace() {
         return false;
     }
 
-    /** Closes the log without waiting for appends in flight. No callback is called afterwards. */
+    /** Closes the log without waiting for in-flight appends. No callbacks are invoked afterwards. */
     void close();
 }

@@ -6,7 +6,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.ArrayDeque;
 import java.util.function.LongSupplier;
 
-/** The frames that an owner has given to its log and that are not acknowledged yet, oldest first. Belongs to the owner's loop. */
+/** Tracks a log's unacknowledged frames, oldest first. Confined to the owner's event loop. */
 public final class PendingAppends {
     private final ArrayDeque<Pending> pending = new ArrayDeque<>();
     private final LogNumbers numbers;
@@ -18,8 +18,10 @@ public final class PendingAppends {
     private record Pending(long frame, int bytes, long nanos, Callback<Done> appended) {}
 
     /**
-     * @param nextFrame number that the first frame must have
-     * @param nanoClock what tells how long an append takes, like {@link System#nanoTime}
+     * Creates an empty tracker.
+     *
+     * @param nextFrame the number of the first frame to append
+     * @param nanoClock the time source for append latency, such as {@link System#nanoTime}
      */
     public PendingAppends(String partition, long nextFrame, LongSupplier nanoClock) {
         this.numbers = new LogNumbers(partition);
@@ -27,37 +29,37 @@ public final class PendingAppends {
         this.nextFrame = nextFrame;
     }
 
-    /** Statistics of these appends, which may be read on any thread. */
+    /** Returns the append statistics, which may be read from any thread. */
     public LogNumbers numbers() {
         return numbers;
     }
 
-    /** Number that the next frame must have. */
+    /** Returns the number of the next frame to append. */
     public long nextFrame() {
         return nextFrame;
     }
 
-    /** Bytes of all these frames. */
+    /** Returns the total size of the pending frames, in bytes. */
     public long bytes() {
         return bytes;
     }
 
-    /** Number of the oldest of these frames; {@link #nextFrame} if there is none. */
+    /** Returns the number of the oldest pending frame, or {@link #nextFrame} if there is none. */
     public long firstFrame() {
         return pending.isEmpty() ? nextFrame : pending.element().frame();
     }
 
-    /** When the oldest of these frames was given to the log, by the log's nano clock; 0 if there is none. */
+    /** Returns the nanosecond clock reading at which the oldest pending frame was added, or 0 if there is none. */
     public long oldestNanos() {
         return pending.isEmpty() ? 0 : pending.element().nanos();
     }
 
     /**
-     * Takes in the next frame.
+     * Registers the next frame.
      *
-     * @param frameBytes released if this fails or returns false
-     * @return false if the log is closed, so that the frame is not to be written
-     * @throws IllegalArgumentException if it is not the next frame, is empty or is too large
+     * @param frameBytes the encoded frame; released if this method throws or returns false
+     * @return false if the log is closed and the frame must not be written
+     * @throws IllegalArgumentException if the frame is out of sequence, empty or too large
      */
     public boolean add(long frame, ByteBuf frameBytes, Callback<Done> appended) {
         int size = frameBytes.readableBytes();
@@ -77,7 +79,7 @@ public final class PendingAppends {
         return true;
     }
 
-    /** Tells of all frames below {@code end}, which are durable. Those who are told may append, or {@link #close}. */
+    /** Acknowledges all frames below {@code end} as durable. Callbacks may append frames or call {@link #close}. */
     public void acknowledge(long end) {
         long now = nanoClock.getAsLong();
         while (!pending.isEmpty() && pending.element().frame() < end) {
@@ -89,14 +91,14 @@ public final class PendingAppends {
         }
     }
 
-    /** Tells of a failure of all these frames. */
+    /** Fails all pending appends. */
     public void fail(LogException cause) {
         while (!pending.isEmpty()) {
             pending.remove().appended().failed(cause);
         }
     }
 
-    /** Tells nobody any more. */
+    /** Discards all pending appends without invoking their callbacks. */
     public void close() {
         closed = true;
         pending.clear();

@@ -3,17 +3,17 @@ package io.headrace.engine.partition;
 
 import io.headrace.engine.log.PartitionLog;
 
-/** Decides when a checkpoint is worth what it costs. Counts what would have to be replayed without one. */
+/** Decides when to take a checkpoint, based on how much of the log recovery would have to replay. */
 final class CheckpointPolicy {
-    /** When a partition is drained or closed, a checkpoint is taken only if more than 1/100 of the usual amount is left to replay. */
+    /** On drain or close, a checkpoint is taken only if the replay backlog exceeds 1/100 of the normal threshold. */
     private static final int WORTHWHILE_FRACTION = 100;
 
-    /** A partition is quiet after this many ticks without a frame. */
+    /** Number of ticks without a frame after which the partition is considered idle. */
     private static final int QUIET_TICKS = 20;
 
     /**
-     * A quiet partition takes a checkpoint early if that frees at least this many frames, which keep the data of other
-     * partitions from being freed.
+     * An idle partition checkpoints early if that frees at least this many frames, because they prevent the log space
+     * of other partitions from being reclaimed.
      */
     private static final int QUIET_FRAMES = 100;
 
@@ -21,26 +21,26 @@ final class CheckpointPolicy {
     private final Clock clock;
     private final PartitionOptions options;
 
-    /** Bytes logged since the last checkpoint, or more to make the next one due sooner. */
+    /** Bytes logged since the last checkpoint. May be inflated to trigger the next checkpoint sooner. */
     private long bytes;
 
     private long frames;
     private int quietTicks;
 
-    /** The average frame size is {@code countedBytes} divided by the number of frames from this one on. */
+    /** The first frame included in {@code countedBytes}; used to compute the average frame size. */
     private final long countedFrom;
 
     private long countedBytes;
 
-    /** Size of the last snapshot; 0 before the first of this owner. */
+    /** Size of the last snapshot, or 0 if this owner has not taken one yet. */
     private long snapshotBytes;
 
-    /** When the next checkpoint is due, however little has been logged. */
+    /** Deadline for the next checkpoint, regardless of the amount logged. */
     private long due;
 
     /**
-     * @param name of the partition
-     * @param recovered what the state was recovered from
+     * @param name the partition name
+     * @param recovered the recovery result
      */
     CheckpointPolicy(
             String name, PartitionLog log, Clock clock, PartitionOptions options, Recovery.Recovered recovered) {
@@ -50,18 +50,18 @@ final class CheckpointPolicy {
         Checkpointer.Restorable from = recovered.from();
         this.countedFrom = from == null ? log.firstFrame() : from.checkpoint().frame() + 1;
         this.countedBytes = recovered.replayedBytes();
-        // Partitions that start together should not all take their checkpoints at the same time.
+        // Stagger the checkpoints of partitions that start at the same time.
         double place = place(name);
         this.bytes = recovered.replayedBytes() + (long) (options.checkpointBytes() * place / 2);
         this.due = clock.millis() + options.checkpointMillis() - (long) (options.checkpointMillis() * place / 2);
     }
 
-    /** Maps a name to a number from 0 to 1; similar names get distant numbers. */
+    /** Hashes a name to a value between 0 and 1, spreading similar names apart. */
     private static double place(String name) {
         return ((name.hashCode() * 0x9E3779B9) >>> 1) / (double) Integer.MAX_VALUE;
     }
 
-    /** A frame of {@code length} bytes went to the log. */
+    /** Records that a frame of {@code length} bytes was sent to the log. */
     void logged(int length) {
         bytes += length;
         countedBytes += length;
@@ -73,7 +73,7 @@ final class CheckpointPolicy {
         quietTicks++;
     }
 
-    /** A snapshot has been written down: what was logged before need not be replayed. */
+    /** Resets the counters after a snapshot, since earlier frames no longer need to be replayed. */
     void taken(int snapshotSize) {
         snapshotBytes = snapshotSize;
         bytes = 0;
@@ -81,19 +81,19 @@ final class CheckpointPolicy {
         due = clock.millis() + options.checkpointMillis();
     }
 
-    /** Makes the next checkpoint due at once. */
+    /** Makes the next checkpoint due immediately. */
     void demand() {
         bytes = Math.max(bytes, options.checkpointBytes());
     }
 
-    /** Whether so much has been logged, or so long ago, that a checkpoint should be taken. */
+    /** Returns whether the byte, frame or time threshold has been reached. */
     boolean isDue() {
         return bytes >= options.checkpointBytes()
                 || frames >= options.checkpointFrames()
                 || (frames > 0 && clock.millis() >= due);
     }
 
-    /** Whether anything was logged since the last checkpoint. */
+    /** Returns whether any frames were logged since the last checkpoint. */
     boolean hasChanges() {
         return frames > 0;
     }
@@ -103,9 +103,9 @@ final class CheckpointPolicy {
     }
 
     /**
-     * Whether a checkpoint frees many frames, and about as many bytes as its snapshot takes.
+     * Returns whether a checkpoint would free enough frames, and roughly as many bytes as its snapshot occupies.
      *
-     * @param oldestFrame that recovery from it would need
+     * @param oldestFrame the oldest frame needed to recover from a new checkpoint
      */
     boolean isTruncationWorthIt(long oldestFrame) {
         long unneeded = oldestFrame - log.firstFrame();
@@ -114,16 +114,16 @@ final class CheckpointPolicy {
     }
 
     /**
-     * Whether checkpoints would let the log drop the frames that it wants to reclaim.
+     * Returns whether checkpointing would free the frames that the log needs to reclaim.
      *
-     * @param oldestFrame the oldest frame that recovery from a new checkpoint would need
+     * @param oldestFrame the oldest frame needed to recover from a new checkpoint
      */
     boolean freesSpace(long oldestFrame) {
         long wanted = log.reclaimBelow();
         return log.firstFrame() < wanted && wanted <= oldestFrame;
     }
 
-    /** Whether the next owner would have much to replay. */
+    /** Returns whether the replay backlog justifies a checkpoint before a handover. */
     boolean isHandOverWorthIt() {
         return bytes > options.checkpointBytes() / WORTHWHILE_FRACTION
                 || frames > options.checkpointFrames() / WORTHWHILE_FRACTION;

@@ -9,19 +9,22 @@ import io.netty.buffer.PooledByteBufAllocator;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** One checkpoint on its way from the state to the storage: the first four steps of {@link Checkpointer}. */
+/** Captures and stores one checkpoint: the first four steps described in {@link Checkpointer}. */
 final class CheckpointRun {
-    /** Is told how a run goes on. One of the last three ends it, unless {@link #close} does. */
+    /**
+     * Receives progress notifications. Unless the run is cancelled by {@link #close}, it ends with a call to one of the
+     * last three methods.
+     */
     interface Listener {
-        /** The snapshot has been written down: later changes are not in this checkpoint. */
+        /** Called after the snapshot is serialized. Later changes are not part of this checkpoint. */
         void taken(int snapshotBytes);
 
         void stored(Restorable checkpoint);
 
-        /** The storage has failed, which may pass. */
+        /** Called on a storage failure, which may be transient. */
         void failed(Throwable cause);
 
-        /** The partition is in no state to go on. */
+        /** Called on a failure that is fatal to the partition. */
         void lost(Throwable cause);
     }
 
@@ -34,7 +37,7 @@ final class CheckpointRun {
     private boolean preparing = true;
     private boolean closed;
 
-    /** The snapshot, while the rows that belong to it are written. */
+    /** Holds the snapshot while the corresponding rows are being written. */
     private @Nullable ByteBuf snapshot;
 
     CheckpointRun(
@@ -52,12 +55,12 @@ final class CheckpointRun {
         this.listener = listener;
     }
 
-    /** Whether rows are still being brought up to date, a few in each turn. */
+    /** Returns whether rows are still being updated incrementally. */
     boolean isPreparing() {
         return preparing;
     }
 
-    /** Takes the next step; to be called once. */
+    /** Starts the run and reschedules itself until the rows are up to date. Must be called only once by the creator. */
     void prepare() {
         if (closed) {
             return;
@@ -100,7 +103,7 @@ final class CheckpointRun {
         }
     }
 
-    /** The oldest frame that recovery needs with a checkpoint at the end of {@code frame}. */
+    /** Returns the oldest frame needed to recover from a checkpoint taken at the end of {@code frame}. */
     static long oldestFrame(StateMachine<?, ?> machine, long frame) {
         return Math.min(frame + 1, machine.oldestFrame());
     }
@@ -108,7 +111,7 @@ final class CheckpointRun {
     private void store(long frame, long oldestFrame) {
         ByteBuf taken = snapshot;
         if (taken == null) {
-            // The partition has gone meanwhile.
+            // The partition was dropped in the meantime.
             return;
         }
         snapshot = null;
@@ -123,7 +126,7 @@ final class CheckpointRun {
         listener.failed(cause);
     }
 
-    /** Abandons the run, if it has not ended. */
+    /** Cancels the run if it is still in progress. */
     void close() {
         closed = true;
         if (snapshot != null) {

@@ -16,35 +16,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes checkpoints of a serving partition, one at a time, and lets the log be truncated behind them.
+ * Takes checkpoints of a serving partition, one at a time, and truncates the log afterwards.
  *
  * <ol>
- *   <li>Bring rows up to date, a few in each turn, until few are left.
- *   <li>Seal the open frame, write the snapshot down and freeze the changed rows, all in one turn: the checkpoint ends
+ *   <li>Update rows incrementally over several turns, until only a few remain.
+ *   <li>In a single turn, seal the open frame, serialize the snapshot and freeze the changed rows. The checkpoint ends
  *       with that frame.
- *   <li>Write the changed rows into the base.
- *   <li>Store the snapshot and the base. If that or the step before fails, the former checkpoints stay and another attempt
- *       is made later.
- *   <li>Once the log has committed the frame, publish the checkpoint beside the one before. If that fails, the partition is
- *       lost: another owner may have taken over.
- *   <li>Delete the files that neither of the two needs, and truncate the log below what the older one needs.
+ *   <li>Write the changed rows to the base.
+ *   <li>Store the snapshot and the base. If this or the previous step fails, keep the existing checkpoints and retry
+ *       later.
+ *   <li>Once the frame is committed, publish the checkpoint together with the previous one. A failure here is fatal to
+ *       the partition, because another owner may have taken over.
+ *   <li>Delete files that neither checkpoint references, and truncate the log to the oldest frame that the older
+ *       checkpoint needs.
  * </ol>
  *
- * <p>While no checkpoint can be taken, changed rows are still written to the base when there are too many of them. That
- * bounds the memory that they take.
+ * <p>To bound memory usage while checkpoints are failing, changed rows are still written to the base when they exceed
+ * their size limit.
  */
 final class Checkpointer {
     private static final Logger LOG = LoggerFactory.getLogger(Checkpointer.class);
 
-    /** Time between two attempts after one has failed. */
+    /** Retry delay after a failed checkpoint. */
     private static final long RETRY_MILLIS = 10_000;
 
     /**
-     * A checkpoint that recovery may begin with.
+     * A checkpoint from which recovery can start.
      *
-     * @param oldestFrame the oldest frame of the log that recovery from this checkpoint needs. It follows from the state at
-     *     the checkpoint, not from a later one: later changes may not be committed, and after a crash the restored state
-     *     would refer to frames that are gone
+     * @param oldestFrame the oldest frame needed to recover from this checkpoint. It must be derived from the state at
+     *     the checkpoint: later changes may be uncommitted, so after a crash the restored state could reference
+     *     truncated frames
      */
     record Restorable(Checkpoint checkpoint, long oldestFrame) {}
 
@@ -61,24 +62,24 @@ final class Checkpointer {
     private final HandOver handOver = new HandOver();
     private final Backoff backoff = new Backoff(RETRY_MILLIS, RETRY_MILLIS);
 
-    /** The checkpoint that is being written down and stored. */
+    /** The checkpoint currently being captured and stored. */
     private @Nullable CheckpointRun run;
 
-    /** The checkpoint that is stored and waits for its frame to be committed. */
+    /** A stored checkpoint waiting for its frame to be committed. */
     private @Nullable Restorable stored;
 
-    /** Whether a checkpoint is being published, or the log truncated behind it. */
+    /** Whether checkpoint publication or the subsequent log truncation is in progress. */
     private boolean publishing;
 
     private @Nullable Restorable newest;
     private long committed;
 
-    /** Why the last attempt has failed; null if it has not. */
+    /** The cause of the last attempt's failure, or null if it succeeded. */
     private @Nullable Throwable failure;
 
     private boolean closed;
 
-    /** @param recovered what the state was recovered from */
+    /** @param recovered the recovery result */
     Checkpointer(
             String name,
             StateMachine<?, ?> machine,
@@ -106,7 +107,7 @@ final class Checkpointer {
         this.committed = log.nextFrame() - 1;
     }
 
-    /** A frame of {@code length} bytes went to the log. */
+    /** Records that a frame of {@code length} bytes was sent to the log. */
     void logged(int length) {
         policy.logged(length);
     }
@@ -133,7 +134,7 @@ final class Checkpointer {
         }
     }
 
-    /** As {@link RowWriter#isBehind}. */
+    /** See {@link RowWriter#isBehind}. */
     boolean areRowsBehind() {
         return rows != null && rows.isBehind();
     }
@@ -142,7 +143,7 @@ final class Checkpointer {
         return rows != null && rows.isWriting();
     }
 
-    /** Whether no checkpoint is being taken. */
+    /** Returns true if no checkpoint is in progress. */
     private boolean isIdle() {
         return run == null && stored == null && !publishing;
     }
@@ -185,7 +186,7 @@ final class Checkpointer {
     }
 
     private void retryLater(Throwable cause) {
-        LOG.warn("{} could not take a checkpoint, will try again: {}", name, cause.toString());
+        LOG.warn("Partition {} failed to take a checkpoint, will retry: {}", name, cause.toString());
         failure = cause;
         backoff.failed(clock.millis());
         policy.demand();
@@ -212,7 +213,7 @@ final class Checkpointer {
         failure = null;
         backoff.succeeded();
         store.published(kept, dropped);
-        // While there is no older checkpoint, the log from its beginning stands in for it.
+        // Without an older checkpoint, the complete log serves as the fallback.
         if (older == null || older.oldestFrame() <= log.firstFrame()) {
             end();
         } else {
@@ -226,15 +227,16 @@ final class Checkpointer {
     }
 
     /**
-     * Prepares a hand-over while the partition serves: takes a checkpoint, and another one if much was logged meanwhile.
+     * Prepares a handover while the partition is still serving. Takes a checkpoint, and a second one if enough data was
+     * logged during the first.
      *
-     * @param mayStay whether to take a checkpoint in any case, to find out whether the next owner can use the storage
-     * @param drained told whether there is a new checkpoint. Also true if only this machine's disk prevents one, or if the
-     *     partition is lost, because nobody is served then
+     * @param mayStay whether to force a checkpoint, to verify that the next owner can use the storage
+     * @param drained receives true if a new checkpoint exists, if only the local disk prevents one, or if the partition
+     *     is lost and no longer serves clients anyway
      */
     void drain(boolean mayStay, Consumer<Boolean> drained) {
         handOver.beginDrain(newest, drained);
-        // A node that stops leaves a current checkpoint, so that long-term storage alone suffices for a rebuild.
+        // A stopping node leaves an up-to-date checkpoint, so that long-term storage alone is sufficient for a rebuild.
         if (mayStay || policy.hasChanges()) {
             policy.demand();
         }
@@ -242,15 +244,15 @@ final class Checkpointer {
     }
 
     /**
-     * Called when nothing more will be logged. Takes a checkpoint if much is left to replay and no hand-over was prepared.
-     * Calls {@code done} when everything is committed, but not if the partition is lost.
+     * Called after the last record has been logged. Takes a checkpoint if the replay backlog is large and the partition
+     * was not drained. Runs {@code done} once all frames are committed, unless the partition is lost.
      */
     void last(Runnable done) {
         handOver.beginClose(done);
         goOn();
     }
 
-    /** Goes on with the hand-over, if somebody waits for one: takes a checkpoint if that is worth it, and ends it if not. */
+    /** Advances a pending handover: starts a checkpoint if one is worthwhile, otherwise completes the handover. */
     private void goOn() {
         boolean isAwaited = handOver.isDraining() || handOver.isClosing();
         if (closed || !isAwaited || !isIdle() || isWritingRows()) {
@@ -261,24 +263,24 @@ final class Checkpointer {
             begin();
         } else if (handOver.isDraining()) {
             handOver.endDrain(newest, isDiskAtFault());
-            // The partition may be closing already.
+            // The partition may already be closing.
             goOn();
         } else if (sealOpenFrame.getAsLong() <= committed) {
             handOver.endClose();
         }
     }
 
-    /** Why the last checkpoint failed, as text for operators; empty if it did not. */
+    /** Returns an operator-facing description of the last checkpoint's failure, or an empty string if it succeeded. */
     String problem() {
         return failure == null ? "" : String.valueOf(failure.getMessage());
     }
 
-    /** Whether this machine's own disk prevents checkpoints: an owner on another machine may be able to store one. */
+    /** Returns whether checkpoints are failing because of the local disk, in which case another node may succeed. */
     private boolean isDiskAtFault() {
         return failure instanceof LogException e && e.kind() == LogException.Kind.LOCAL;
     }
 
-    /** Abandons the checkpoint that is under way, because the partition is gone. */
+    /** Cancels any checkpoint in progress. Called when the partition is dropped. */
     void close() {
         closed = true;
         if (run != null) {

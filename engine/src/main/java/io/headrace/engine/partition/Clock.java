@@ -2,12 +2,12 @@
 package io.headrace.engine.partition;
 
 /**
- * Wall-clock time, read once per turn by the kernel and handed to state machines as a parameter. Timeouts are measured with
- * it, so it must keep advancing even when the system's clock is set back.
+ * A source of wall-clock time, read once per turn and passed to the state machine. Timeouts depend on it, so it must
+ * keep advancing even if the system clock is set back.
  */
 @FunctionalInterface
 public interface Clock {
 
-    /** Milliseconds since the Unix epoch. */
+    /** Returns the current time in milliseconds since the Unix epoch. */
     long millis();
 }

@@ -1,7 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.partition;
 
-/** A turn that sends every reply with {@link Turn#replyConfirmed}, for a caller that acts irrevocably on all of them. */
+/**
+ * A turn that sends every reply through {@link Turn#replyConfirmed}, for callers that act irreversibly on any reply.
+ */
 public final class ConfirmedTurn<C, R> extends ForwardingTurn<C, R> {
     public ConfirmedTurn(Turn<C, R> turn) {
         super(turn);

@@ -5,7 +5,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Forwards every call to another turn. To be extended where only some calls change. */
+/** Forwards all calls to another turn. Subclasses override individual methods. */
 public abstract class ForwardingTurn<C, R> implements Turn<C, R> {
     private final Turn<C, R> turn;
 

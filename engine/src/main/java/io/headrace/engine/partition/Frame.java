@@ -6,7 +6,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.zip.CRC32C;
 
 /**
- * The durable layout of a frame: one entry of a partition's log, holding whole records.
+ * Defines the storage format of a frame, which is one log entry containing complete records.
  *
  * <pre>
  * header   i32 magic "HRFR" | u8 version | u8 flags (0) | u16 reserved (0)
@@ -14,14 +14,16 @@ import java.util.zip.CRC32C;
  * record   u8 type | u8 flags (bit 0: last of its batch) | i32 length | body
  * </pre>
  *
- * All numbers are big-endian. A batch is what one command logged: recovery applies it whole or, if the log ends or a new
- * epoch begins before its last record, not at all.
+ * All numbers are big-endian. A batch consists of the records logged by one command. Recovery applies it atomically,
+ * and discards it if the log ends or a new epoch begins before its last record.
  */
 public final class Frame {
-    /** Largest encoded frame, in bytes. */
+    /** Maximum size of an encoded frame, in bytes. */
     public static final int MAX_BYTES = 1 << 20;
 
-    /** Largest record body, in bytes; state machines split what is larger over several records of one batch. */
+    /**
+     * Maximum size of a record body, in bytes. State machines split larger changes across several records in one batch.
+     */
     public static final int MAX_RECORD_BYTES = MAX_BYTES - Frame.HEADER_BYTES - Frame.RECORD_HEADER_BYTES;
 
     static final int HEADER_BYTES = 36;
@@ -48,28 +50,28 @@ public final class Frame {
         frame.setInt(start + CRC_OFFSET, checksum(frame));
     }
 
-    /** Checks that {@code frame} is the intact frame {@code number}. */
+    /** Verifies that {@code frame} is intact and has the expected {@code number}. */
     static void verify(ByteBuf frame, long number) {
         int start = frame.readerIndex();
         if (frame.readableBytes() < HEADER_BYTES || frame.getInt(start) != MAGIC) {
-            throw corrupt(number, "it does not start with a frame header");
+            throw corrupt(number, "missing frame header");
         }
         int version = frame.getUnsignedByte(start + 4);
         if (version != VERSION) {
-            throw corrupt(number, "its format version is " + version + ", this program knows " + VERSION);
+            throw corrupt(number, "unsupported format version " + version + ", expected " + VERSION);
         }
         if (frame.getLong(start + 16) != number) {
-            throw corrupt(number, "it carries the number " + frame.getLong(start + 16));
+            throw corrupt(number, "unexpected frame number " + frame.getLong(start + 16));
         }
         if (frame.getInt(start + 28) != frame.readableBytes() - HEADER_BYTES) {
-            throw corrupt(number, "its length is wrong");
+            throw corrupt(number, "length mismatch");
         }
         if (frame.getInt(start + CRC_OFFSET) != checksum(frame)) {
-            throw corrupt(number, "its checksum does not match");
+            throw corrupt(number, "checksum mismatch");
         }
     }
 
-    /** Whether {@code frame} is the intact frame {@code number}. */
+    /** Returns whether {@code frame} is intact and has the expected {@code number}. */
     static boolean isWhole(ByteBuf frame, long number) {
         try {
             verify(frame, number);
@@ -88,7 +90,7 @@ public final class Frame {
     }
 
     static LogException corrupt(long number, String what) {
-        return new LogException(LogException.Kind.CORRUPT, "frame " + number + " is damaged: " + what);
+        return new LogException(LogException.Kind.CORRUPT, "frame " + number + " is corrupt: " + what);
     }
 
     private static int checksum(ByteBuf frame) {

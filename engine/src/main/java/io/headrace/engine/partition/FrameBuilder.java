@@ -6,8 +6,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the open frame. Records are written straight into the newest slab of the {@link FrameCache}, where the sealed frame
- * stays for the log and for readers. {@link FrameSender} decides when to seal and send it.
+ * Builds the open frame. Records are written directly into the newest {@link FrameCache} slab, where the sealed frame
+ * remains available to the log and to readers. {@link FrameSender} decides when to seal and send it.
  */
 final class FrameBuilder {
     private final FrameCache cache;
@@ -19,14 +19,14 @@ final class FrameBuilder {
     private int records;
     private int lastFlags;
 
-    /** Starts with frame {@code number} open and empty. */
+    /** Creates a builder whose first frame has the given {@code number}. */
     FrameBuilder(FrameCache cache, long epoch, long number) {
         this.cache = cache;
         this.epoch = epoch;
         this.number = number;
     }
 
-    /** Number of the open frame. */
+    /** Returns the number of the open frame. */
     long number() {
         return number;
     }
@@ -35,7 +35,7 @@ final class FrameBuilder {
         return records == 0;
     }
 
-    /** Whether a record body of {@code size} bytes still fits into the open frame. */
+    /** Returns whether a record body of {@code size} bytes fits in the open frame. */
     boolean fits(int size) {
         if (records == 0) {
             return true;
@@ -47,7 +47,7 @@ final class FrameBuilder {
     /**
      * Writes a record into the open frame.
      *
-     * @return its body, valid until the next call
+     * @return the record body, valid until the next call
      */
     ByteBuf append(LogRecord record, long committedFrame) {
         return append(record.type(), record.size(), record::write, committedFrame);
@@ -64,11 +64,11 @@ final class FrameBuilder {
             out.writeByte(type).writeByte(0).writeInt(size);
             body.accept(out);
             if (out.writerIndex() != bodyStart + size) {
-                throw new IllegalStateException("record of type " + type + " said it has " + size + " bytes and wrote "
+                throw new IllegalStateException("record of type " + type + " declared " + size + " bytes but wrote "
                         + (out.writerIndex() - bodyStart));
             }
         } catch (RuntimeException | Error e) {
-            // Remove the partial record, so that whoever catches this can go on with the frame.
+            // Roll back the partial record so that the frame remains usable.
             out.writerIndex(recordStart);
             throw e;
         }
@@ -77,7 +77,7 @@ final class FrameBuilder {
         return out.slice(bodyStart, size);
     }
 
-    /** Position in the open frame of a body that {@link #append} has just returned. */
+    /** Returns the offset in the open frame of the body last returned by {@link #append}. */
     int offsetOf(ByteBuf body) {
         return slab().writerIndex() - body.capacity() - start;
     }
@@ -87,12 +87,12 @@ final class FrameBuilder {
         slab().setByte(lastFlags, Frame.END_OF_BATCH);
     }
 
-    /** The open frame's bytes so far. */
+    /** Returns the current contents of the open frame. */
     ByteBuf view() {
         return slab().slice(start, slab().writerIndex() - start);
     }
 
-    /** Closes the open frame and opens the next. Returns its bytes, not retained for the caller. */
+    /** Seals the open frame and starts the next one. The returned buffer is not retained. */
     ByteBuf seal() {
         ByteBuf frame = view();
         Frame.seal(frame, epoch, number, records);
@@ -114,7 +114,7 @@ final class FrameBuilder {
     private ByteBuf slab() {
         ByteBuf current = slab;
         if (current == null) {
-            throw new IllegalStateException("no frame has been begun");
+            throw new IllegalStateException("no frame has been started");
         }
         return current;
     }

@@ -13,10 +13,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps frames in memory. This owner's own frames stay in the slabs that they were built in: the tail cache. Older frames
- * that were read back from the log are kept apart, so that a catch-up reader cannot evict what tail readers need. Both parts
- * are bounded in bytes. The tail may have the partition's own slabs and what it gets of the node's budget; a slab is evicted
- * as a whole, and only when all its frames are committed.
+ * Caches frames in memory. Frames written by this owner remain in the slabs in which they were built (the tail cache).
+ * Older frames read back from the log are cached separately, so that catch-up reads cannot evict the tail. Both caches
+ * are bounded in bytes. The tail cache uses the partition's reserved slabs plus slabs borrowed from the node's budget.
+ * A slab is evicted as a whole, and only after all its frames are committed.
  */
 final class FrameCache {
     static final int SLAB_BYTES = 4 << 20;
@@ -45,12 +45,12 @@ final class FrameCache {
     private final Map<Long, ByteBuf> read = new LinkedHashMap<>(16, 0.75f, true);
     private long readBytes;
 
-    /** Slabs that were taken from the budget. */
+    /** Number of slabs borrowed from the budget. */
     private int taken;
 
     private int refusals;
 
-    /** @param budget for slabs beyond {@code tailBytes} */
+    /** @param budget the shared budget for slabs beyond {@code tailBytes} */
     FrameCache(ByteBufAllocator allocator, long tailBytes, MemoryBudget budget, long readBytesMax) {
         this.allocator = allocator;
         this.ownSlabs = Math.toIntExact(tailBytes / SLAB_BYTES);
@@ -59,16 +59,15 @@ final class FrameCache {
         this.refusals = budget.refusals();
     }
 
-    /** Unused bytes at the end of the newest slab. */
+    /** Returns the number of free bytes in the newest slab. */
     int room() {
         Slab slab = slabs.peekLast();
         return slab == null ? 0 : slab.memory.writableBytes();
     }
 
     /**
-     * Starts a slab whose first frame will be {@code frame}, and evicts old slabs if there are too many. Memory of an
-     * evicted slab is reused if nobody else refers to it: fresh memory of that size comes from the system, which clears it
-     * first.
+     * Adds a slab starting at {@code frame} and evicts old slabs above the limit. An evicted slab with no other
+     * references is reused, because a new allocation of this size comes from the OS and must be zeroed first.
      */
     void addSlab(long frame, long committedFrame) {
         if (slabs.size() >= ownSlabs + taken && budget.take(taken)) {
@@ -86,7 +85,7 @@ final class FrameCache {
         slabs.addLast(new Slab(memory == null ? allocator.directBuffer(SLAB_BYTES, SLAB_BYTES) : memory, frame));
     }
 
-    /** Gives slabs back if another partition was refused one and this partition has more than its fair share. */
+    /** Releases slabs above the fair share if another partition was denied a slab. */
     void tick(long committedFrame) {
         int asked = budget.refusals();
         int surplus = asked == refusals ? 0 : taken - budget.fairShare();
@@ -102,24 +101,24 @@ final class FrameCache {
         }
     }
 
-    /** Whether the oldest slab may be evicted. */
+    /** Returns whether the oldest slab can be evicted. */
     private boolean isOldestDone(long committedFrame) {
         return slabs.size() > 1 && slabs.getFirst().lastFrame() <= committedFrame;
     }
 
-    /** The memory that the open frame is written into; its writer index says where. */
+    /** Returns the buffer that holds the open frame. Its writer index is the append position. */
     ByteBuf slab() {
         return slabs.getLast().memory;
     }
 
-    /** Registers the next sealed frame of the newest slab; {@code view} is not retained: the slab is. */
+    /** Registers the next sealed frame in the newest slab. The cache retains the slab, not {@code view}. */
     void add(long frame, ByteBuf view) {
         Slab slab = slabs.getLast();
-        assert frame == slab.lastFrame() + 1 : frame + " follows " + slab.lastFrame();
+        assert frame == slab.lastFrame() + 1 : "frame " + frame + " is out of sequence after " + slab.lastFrame();
         slab.frames.add(view);
     }
 
-    /** Keeps a frame that was read back; ownership of {@code bytes} passes to the cache. */
+    /** Caches a frame read from the log. Ownership of {@code bytes} passes to the cache. */
     void addRead(long frame, ByteBuf bytes) {
         ByteBuf former = read.put(frame, bytes);
         readBytes += bytes.readableBytes();
@@ -142,7 +141,7 @@ final class FrameCache {
         return own != null ? own : read.get(frame);
     }
 
-    /** Searches the newest slab first: slabs are few, and most requests are for new frames. */
+    /** Searches the slabs from newest to oldest; there are few slabs, and most lookups are for recent frames. */
     private @Nullable ByteBuf getOwn(long frame) {
         Iterator<Slab> newestFirst = slabs.descendingIterator();
         while (newestFirst.hasNext()) {

@@ -17,22 +17,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads older frames back into the {@link FrameCache}. Waiters for the same frame share one read. The bytes being read at a
- * time are bounded, and each read includes the frames that a sequential reader needs next.
+ * Loads older frames into the {@link FrameCache}. Waiters for the same frame share one read. In-flight bytes are
+ * bounded, and each read prefetches the following frames for sequential readers.
  *
- * <p>A frame may be truncated while a command waits for it. Its waiters are woken all the same, and find that they no longer
- * need it.
+ * <p>If a frame is truncated while commands are waiting for it, they are still resumed, but no longer need the frame.
  *
- * <p>A frame that cannot be read fails only the commands that wait for it. The partition goes on, because its next owner
- * would be asked for the same frame.
+ * <p>An unreadable frame fails only the commands waiting for it. The partition keeps running, because the next owner
+ * would receive requests for the same frame.
  */
 final class FrameLoader {
     private static final Logger LOG = LoggerFactory.getLogger(FrameLoader.class);
 
-    /** No read begins while at least this many bytes are being read. */
+    /** No new read starts while at least this many bytes are in flight. */
     private static final int READING_BYTES = 8 * Partition.READ_AHEAD_BYTES;
 
-    /** Waits for a frame to be in memory. */
+    /** Callback for a frame load. */
     interface Waiter {
         void loaded();
 
@@ -49,18 +48,18 @@ final class FrameLoader {
     private int readingBytes;
     private boolean closed;
 
-    /** A read to be made: about {@code bytes} bytes, from {@code frame} on. */
+    /** A request to read about {@code bytes} bytes, starting at {@code frame}. */
     private record Wanted(long frame, int bytes) {
-        /** The same read, reduced to its first frame. */
+        /** Returns a request for the first frame only. */
         Wanted alone() {
             return new Wanted(frame, 1);
         }
     }
 
     /**
-     * @param partition named in the server's log
-     * @param oldestNeeded the oldest frame that is still needed
-     * @param fenced told if the log has another owner
+     * @param partition the partition name, for logging
+     * @param oldestNeeded supplies the oldest frame that is still needed
+     * @param fenced called if the log has been fenced by another owner
      */
     FrameLoader(
             String partition,
@@ -75,7 +74,7 @@ final class FrameLoader {
         this.fenced = fenced;
     }
 
-    /** Wakes a waiter when a frame is in memory. */
+    /** Loads a frame and notifies the waiter once it is in memory. */
     void load(long frame, Waiter waiter) {
         List<Waiter> others = waiters.get(frame);
         if (others != null) {
@@ -86,7 +85,7 @@ final class FrameLoader {
         read(frame, Partition.READ_AHEAD_BYTES);
     }
 
-    /** Starts reading {@code frame} and those after it, about {@code bytes} bytes in all, before anybody waits for them. */
+    /** Prefetches about {@code bytes} bytes, starting at {@code frame}. */
     void prefetch(long frame, int bytes) {
         if (waiters.putIfAbsent(frame, new ArrayList<>()) == null) {
             read(frame, bytes);
@@ -136,7 +135,7 @@ final class FrameLoader {
         readingBytes -= wanted.bytes();
         number = wanted.frame();
         for (ByteBuf bytes : read) {
-            // Offsets in a frame count from its first byte.
+            // Offsets are relative to the start of the frame.
             cache.addRead(number++, bytes.readerIndex() == 0 ? bytes : bytes.slice());
         }
         wake(wanted.frame());
@@ -154,13 +153,13 @@ final class FrameLoader {
             fenced.accept(cause);
             return;
         } else if (!wanted.equals(wanted.alone())) {
-            // A later frame of this read may be the one that cannot be read.
+            // Retry the first frame alone, since a later frame may have caused the failure.
             queue.addFirst(wanted.alone());
         } else {
-            LOG.warn("{} cannot read frame {} of its log: {}", partition, wanted.frame(), cause.toString());
+            LOG.warn("Partition {} failed to read log frame {}: {}", partition, wanted.frame(), cause.toString());
             List<Waiter> disappointed = waiters.remove(wanted.frame());
             if (disappointed != null) {
-                disappointed.forEach(waiter -> waiter.lost("frame " + wanted.frame() + " of the log cannot be read"));
+                disappointed.forEach(waiter -> waiter.lost("cannot read log frame " + wanted.frame()));
             }
         }
         readNext();

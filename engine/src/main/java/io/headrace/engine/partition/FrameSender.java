@@ -11,18 +11,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends this owner's frames to the log, and holds outputs until their frames are committed. While fewer than
- * {@code maxInFlight} frames are under way, the open frame is sent as soon as the tasks already queued have run; otherwise
- * it goes on filling. That is group commit without timers.
+ * Sends frames to the log and holds outputs until their frames are committed. While fewer than {@code maxInFlight}
+ * frames are in flight, the open frame is sent as soon as the already queued tasks have run; otherwise it keeps
+ * accumulating records. This provides group commit without timers.
  */
 final class FrameSender {
 
-    /** Is told what becomes of frames. */
+    /** Receives frame lifecycle events. */
     interface Listener {
-        /** A frame of {@code bytes} bytes is on its way to the log. */
+        /** Called when a frame of {@code bytes} bytes is sent to the log. */
         void sent(int bytes);
 
-        /** The log has one more frame. {@code free} has the outputs that this releases, in order. */
+        /** Called when a frame becomes durable. {@code free} lists the outputs that can now be released, in order. */
         void committed(List<Output> free);
 
         void lost(Throwable cause);
@@ -51,10 +51,10 @@ final class FrameSender {
     }
 
     /**
-     * Adds a record to the open frame, or to the next one if it does not fit.
+     * Adds a record to the open frame, or to the next frame if it does not fit.
      *
-     * @param inBatch whether records of the same batch came before it
-     * @return its body, in frame {@link #number} at {@link #offsetOf}; valid until the next call
+     * @param inBatch whether the record continues an open batch
+     * @return the record body, located in frame {@link #number} at {@link #offsetOf}; valid until the next call
      */
     ByteBuf append(LogRecord record, boolean inBatch) {
         if (!open.fits(record.size())) {
@@ -71,7 +71,7 @@ final class FrameSender {
         open.endBatch();
     }
 
-    /** Logs a record that changes no state and only names this owner's epoch. Not to be called while a batch is open. */
+    /** Logs an epoch marker, which changes no state. Must not be called while a batch is open. */
     void mark(long now) {
         open.append(
                 Replay.EPOCH_START,
@@ -81,48 +81,48 @@ final class FrameSender {
         open.endBatch();
     }
 
-    /** Number of the open frame. */
+    /** Returns the number of the open frame. */
     long number() {
         return open.number();
     }
 
-    /** Position in the open frame of a body that {@link #append} has just returned. */
+    /** Returns the offset in the open frame of the body last returned by {@link #append}. */
     int offsetOf(ByteBuf body) {
         return open.offsetOf(body);
     }
 
-    /** Whether the open frame has no record. */
+    /** Returns whether the open frame is empty. */
     boolean isEmpty() {
         return open.isEmpty();
     }
 
-    /** The open frame's bytes so far, if it has this number and any records. */
+    /** Returns the contents of the given frame if it is open and not empty, otherwise null. */
     @Nullable
     ByteBuf view(long frame) {
         return frame == open.number() && !open.isEmpty() ? open.view() : null;
     }
 
-    /** Number of the frame that has the newest record. */
+    /** Returns the number of the frame that contains the newest record. */
     long newest() {
         return open.isEmpty() ? open.number() - 1 : open.number();
     }
 
-    /** Number of the newest frame whose effects may be seen. */
+    /** Returns the number of the last committed frame. */
     long committed() {
         return pending.committed();
     }
 
-    /** Makes an output wait for a frame, or releases it at once if that is committed. */
+    /** Holds an output until the frame is committed, or releases it immediately if it already is. */
     void hold(long frame, Output output) {
         pending.hold(frame, output);
     }
 
-    /** Outputs that wait. */
+    /** Returns the number of held outputs. */
     int held() {
         return pending.held();
     }
 
-    /** Sends the open frame after the tasks that are already queued, so that their records share it. */
+    /** Schedules a flush after the already queued tasks, so that their records share the open frame. */
     void sendSoon() {
         if (!open.isEmpty() && !flushScheduled) {
             flushScheduled = true;
@@ -133,7 +133,7 @@ final class FrameSender {
         }
     }
 
-    /** Seals the open frame, however many frames are in flight. Returns the number of the last sealed frame. */
+    /** Seals the open frame regardless of the in-flight limit. Returns the number of the last sealed frame. */
     long sealNow() {
         if (!open.isEmpty()) {
             seal();
@@ -142,7 +142,7 @@ final class FrameSender {
         return open.number() - 1;
     }
 
-    /** Nothing more is sent or committed. Returns the outputs that waited. */
+    /** Stops sending and committing frames, and returns the held outputs. */
     List<Output> close() {
         closed = true;
         unsent.clear();
@@ -181,7 +181,7 @@ final class FrameSender {
             return;
         }
         inFlight--;
-        // The log first: it should not idle while replies go out.
+        // Flush first, so that the log is not idle while replies are delivered.
         flush();
         listener.committed(pending.durable(frame));
     }

@@ -6,9 +6,9 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Who waits for a partition to be drained or closed, and how many checkpoints may still be taken for that. */
+/** Tracks pending drain and close requests, and the number of checkpoints they may still trigger. */
 final class HandOver {
-    /** Checkpoints of a drain, at most: little is logged while the second one is taken. */
+    /** Maximum number of checkpoints per drain. Little data is logged while the second one is taken. */
     private static final int MAX_DRAIN_CHECKPOINTS = 2;
 
     /**
@@ -21,7 +21,7 @@ final class HandOver {
     private @Nullable Drain drain;
     private @Nullable Runnable closed;
 
-    /** Whether there was a drain: closing takes no checkpoint then. */
+    /** Whether a drain was requested, in which case closing takes no checkpoint. */
     private boolean wasDrained;
 
     private int checkpointsLeft;
@@ -53,16 +53,16 @@ final class HandOver {
         checkpointsLeft--;
     }
 
-    /** Another attempt would fail, too: does without. */
+    /** Skips the remaining checkpoints, since a retry would fail too. */
     void checkpointFailed() {
         checkpointsLeft = 0;
     }
 
     /**
-     * Tells who waits for the drain, if anybody does.
+     * Completes the pending drain request, if any.
      *
-     * @param newest checkpoint that there is now
-     * @param isExcused whether to say that the partition is drained even without a new checkpoint
+     * @param newest the current newest checkpoint
+     * @param isExcused whether to report success even without a new checkpoint
      */
     void endDrain(@Nullable Restorable newest, boolean isExcused) {
         Drain ended = drain;

@@ -4,20 +4,20 @@ package io.headrace.engine.partition;
 import io.netty.buffer.ByteBuf;
 
 /**
- * One change of a partition's state, as it stands in the log. A record holds every choice that is not determined by the
- * state before it (time, random ids, assigned offsets), so that replay gives the same state.
+ * A logged change to a partition's state. A record contains all inputs that cannot be derived from the preceding state
+ * (time, random IDs, assigned offsets), so that replay is deterministic.
  */
 public interface LogRecord {
 
-    /** Kind of record, 1 to 127, unique within the state machine that wrote it; never reused for another meaning. */
+    /** Returns the record type, 1 to 127. Types are unique within a state machine and are never reused. */
     int type();
 
-    /** Exact length in bytes of what {@link #write} writes; at most {@link Frame#MAX_RECORD_BYTES}. */
+    /** Returns the exact number of bytes written by {@link #write}, at most {@link Frame#MAX_RECORD_BYTES}. */
     int size();
 
     void write(ByteBuf out);
 
-    /** A record that has been written already. */
+    /** Creates a record from an already serialized body. */
     static LogRecord of(int type, ByteBuf body) {
         return new WrittenRecord(type, body);
     }

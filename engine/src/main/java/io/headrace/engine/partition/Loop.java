@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.partition;
 
-/** The event loop that owns a partition: tasks run one at a time, in the order in which they were given. */
+/** The event loop that owns a partition. Tasks run one at a time, in submission order. */
 public interface Loop {
 
-    /** Runs {@code task} on this loop, after the tasks that are queued already. May be called from any thread. */
+    /** Runs {@code task} on this event loop, after any queued tasks. May be called from any thread. */
     void execute(Runnable task);
 
-    /** Whether the caller is on this loop's thread. */
+    /** Returns whether the current thread is the event loop thread. */
     boolean inLoop();
 }

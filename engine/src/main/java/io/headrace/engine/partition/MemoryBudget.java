@@ -4,11 +4,11 @@ package io.headrace.engine.partition;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Bounds the memory that all partitions of a node hold together, in units of one size. Each partition has some units of its
- * own and competes for the others, first come first served. A partition that is refused evicts its oldest unit instead.
- * Partitions with more than their fair share give some back when they see that others were refused.
+ * Limits the total memory held by a node's partitions, in fixed-size units. Each partition has some reserved units; the
+ * rest are shared on a first-come, first-served basis. A partition that is denied a unit evicts its oldest one instead.
+ * Partitions above their fair share release units when others are denied.
  *
- * <p>Thread-safe: partitions share nothing but counters.
+ * <p>Thread-safe: partitions share only counters.
  */
 public final class MemoryBudget {
 
@@ -21,9 +21,11 @@ public final class MemoryBudget {
     private final AtomicInteger refusals = new AtomicInteger();
 
     /**
-     * @param own units that each partition has in any case, at least 0
-     * @param units for all partitions together; raised to the sum of their own units if it is less
-     * @param partitions how many there are, at least 1
+     * Creates a budget.
+     *
+     * @param own the units reserved for each partition, at least 0
+     * @param units the total for all partitions; raised to the sum of the reserved units if lower
+     * @param partitions the number of partitions, at least 1
      */
     public MemoryBudget(int own, long units, int partitions) {
         long shared = Math.max(0, units - (long) partitions * own);
@@ -32,7 +34,9 @@ public final class MemoryBudget {
         this.fairShare = own + Math.toIntExact(shared / partitions);
     }
 
-    /** Takes one more unit for a partition that has {@code held}; false if none is left. */
+    /**
+     * Acquires one unit for a partition that currently holds {@code held} units. Returns false if none is available.
+     */
     public boolean take(int held) {
         if (held < own) {
             return true;
@@ -46,19 +50,19 @@ public final class MemoryBudget {
         return false;
     }
 
-    /** Gives back one unit of a partition that had {@code held}. */
+    /** Releases one unit from a partition that currently holds {@code held} units. */
     public void giveBack(int held) {
         if (held > own) {
             left.incrementAndGet();
         }
     }
 
-    /** Counts the refusals to partitions that had less than their fair share. */
+    /** Returns the number of requests denied to partitions below their fair share. */
     public int refusals() {
         return refusals.get();
     }
 
-    /** Units that a partition may keep when others want some. */
+    /** Returns the number of units that a partition may keep under contention. */
     public int fairShare() {
         return fairShare;
     }

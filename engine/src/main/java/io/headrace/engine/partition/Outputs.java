@@ -5,22 +5,22 @@ import io.headrace.engine.partition.PendingFrames.Output;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Delivers the outputs of a partition. A receiver that fails must not keep the others from getting theirs. */
+/** Delivers partition outputs, so that a failing receiver does not affect the others. */
 final class Outputs {
     private static final Logger LOG = LoggerFactory.getLogger(Outputs.class);
 
     private Outputs() {}
 
-    /** Runs an output. If it fails, also for lack of direct memory, the failure is logged. */
+    /** Runs an output and logs any failure, including direct memory exhaustion. */
     static void deliver(Runnable output) {
         try {
             output.run();
         } catch (RuntimeException | OutOfMemoryError e) {
-            LOG.error("An output could not be delivered", e);
+            LOG.error("Failed to deliver partition output", e);
         }
     }
 
-    /** A reply of the machine. If it is dropped, the machine releases the buffers that the reply holds. */
+    /** A reply waiting for a commit. If it is dropped, the state machine releases its buffers. */
     record HeldReply<R>(StateMachine<?, R> machine, ReplyTo<? super R> replyTo, R reply) implements Output {
         @Override
         public void release() {

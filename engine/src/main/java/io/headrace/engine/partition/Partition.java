@@ -16,20 +16,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a {@link StateMachine} over a fenced log: execute, log, release when durable.
+ * Runs a {@link StateMachine} over a fenced log.
  *
- * <p>A command is executed at once against the newest state. Its records go into the open frame and are applied from there.
- * Its reply waits until the log has that frame ({@link FrameSender}). If anything goes wrong with the log, the whole
- * partition is dropped with everything unanswered, and its next owner recovers from the log.
+ * <p>Each command executes immediately against the latest state. Its records are written to the open frame and applied
+ * from there, and its reply is held until that frame is committed ({@link FrameSender}). If the log fails, the
+ * partition is dropped along with all pending replies, and the next owner recovers from the log.
  *
- * <p>All methods are called on the loop given to the constructor.
+ * <p>All methods must be called on the event loop passed to the constructor.
  */
 public final class Partition<C, R> {
     static final int READ_AHEAD_BYTES = 1 << 20;
     private static final int RECOVERY_READ_BYTES = 4 << 20;
     private static final Logger LOG = LoggerFactory.getLogger(Partition.class);
 
-    /** A partition goes through these in order; {@code LOST} can follow each of them. */
+    /** Lifecycle phases, in order. {@code LOST} can follow any phase. */
     private enum Phase {
         NEW,
         RECOVERING,
@@ -54,7 +54,7 @@ public final class Partition<C, R> {
     private Phase phase = Phase.NEW;
     private @Nullable Serving serving;
 
-    /** Ends the recovery that is under way; null if none is. */
+    /** Cancels the recovery in progress; null if there is none. */
     private @Nullable Runnable stopRecovery;
 
     private @Nullable Runnable closed;
@@ -88,21 +88,21 @@ public final class Partition<C, R> {
         return name;
     }
 
-    /** Takes over the log and recovers. The listener is told how that ended. */
+    /** Takes over the log and recovers the state. The outcome is reported to the listener. */
     public void start() {
         assertOwner();
         if (phase != Phase.NEW) {
-            throw new IllegalStateException(name + " was started before");
+            throw new IllegalStateException("partition " + name + " has already been started");
         }
         phase = Phase.RECOVERING;
         logs.open(name, loop, () -> phase == Phase.RECOVERING, Callback.of(this::recover, this::lose));
     }
 
-    /** Executes a command. If the partition does not serve, tells {@code replyTo} that the command was not executed. */
+    /** Executes a command, or calls {@link ReplyTo#notExecuted} if the partition is not serving. */
     public void submit(C command, ReplyTo<? super R> replyTo) {
         assertOwner();
         if (turn.isExecuting()) {
-            // An output that this turn released has submitted a command: it gets a turn of its own.
+            // Reentrant call from an output released by the current turn: execute the command in a separate turn.
             loop.execute(() -> submit(command, replyTo));
         } else if (!defersForDisk(command, replyTo, true)) {
             execute(command, replyTo);
@@ -119,9 +119,9 @@ public final class Partition<C, R> {
     }
 
     /**
-     * Defers a command if it has to wait for the local disk, see {@link RowBackPressure}.
+     * Defers the command if local disk writes are backlogged; see {@link RowBackPressure}.
      *
-     * @param isNew whether it has not been deferred before
+     * @param isNew true if the command has not been deferred before
      */
     boolean defersForDisk(C command, ReplyTo<? super R> replyTo, boolean isNew) {
         Serving now = serving;
@@ -132,7 +132,7 @@ public final class Partition<C, R> {
         return true;
     }
 
-    /** Drives timeouts and background work; to be called about ten times a second. */
+    /** Drives timeouts and background work. Should be called about ten times per second. */
     public void tick() {
         assertOwner();
         if (phase == Phase.SERVING) {
@@ -151,13 +151,13 @@ public final class Partition<C, R> {
     }
 
     /**
-     * Prepares for {@link #close} while the partition goes on serving, so that the next owner has little to replay. Not to
-     * be called again before the answer.
+     * Prepares for {@link #close} while still serving, to shorten the next owner's replay. Must not be called again
+     * before the callback has run.
      *
-     * @param mayStay whether the caller closes the partition only after {@code true}. If so, a checkpoint is stored in any
-     *     case, to find out whether the storage takes one
-     * @param drained always told. With {@code mayStay}, false means that the partition serves and the storage takes no
-     *     checkpoint. The next owner could not read one either, so the partition had better stay
+     * @param mayStay whether the caller closes the partition only if the drain succeeds. If set, a checkpoint is always
+     *     taken, to verify that the storage is available
+     * @param drained always called. With {@code mayStay}, false means that the partition is serving but cannot store a
+     *     checkpoint. The next owner could not read one either, so the partition should not be moved
      */
     public void drain(boolean mayStay, Consumer<Boolean> drained) {
         assertOwner();
@@ -170,8 +170,8 @@ public final class Partition<C, R> {
     }
 
     /**
-     * Takes no more commands, waits for everything in flight and closes the log. Before that it takes a checkpoint if much
-     * is left to replay, unless {@link #drain} was called.
+     * Stops accepting commands, waits for in-flight frames and closes the log. Takes a checkpoint first if the replay
+     * backlog is large, unless {@link #drain} was called.
      */
     public void close(Runnable whenClosed) {
         assertOwner();
@@ -191,33 +191,36 @@ public final class Partition<C, R> {
         });
     }
 
-    /** Drops the partition at once, as a crash would. */
+    /** Drops the partition immediately, as in a crash. */
     public void abort(String reason) {
         assertOwner();
         drop(reason);
     }
 
-    /** Number of the newest frame whose effects may be seen; 0 before recovery. */
+    /** Returns the number of the last committed frame, or 0 before recovery. */
     public long committedFrame() {
         return serving == null ? 0 : serving.frames.committed();
     }
 
-    /** Replies and other outputs that wait for the log. */
+    /** Returns the number of replies and other outputs waiting for a commit. */
     public int heldOutputs() {
         return serving == null ? 0 : serving.frames.held();
     }
 
-    /** Bytes of memory held by the frame caches. */
+    /** Returns the memory held by the frame caches, in bytes. */
     public long cacheBytes() {
         return cache.bytes();
     }
 
-    /** As {@link StateMachine#heapTaken}. */
+    /** See {@link StateMachine#heapTaken}. */
     public double heapTaken() {
         return machine.heapTaken();
     }
 
-    /** Why the last checkpoint failed, as text for operators; empty if it did not. The log grows until one succeeds. */
+    /**
+     * Returns an operator-facing description of the last checkpoint's failure, or an empty string if it succeeded. The
+     * log grows until a checkpoint succeeds.
+     */
     public String checkpointProblem() {
         return serving == null ? "" : serving.checkpointer.problem();
     }
@@ -242,7 +245,7 @@ public final class Partition<C, R> {
         Serving now = new Serving(this, log, store, recovered);
         serving = now;
         phase = Phase.SERVING;
-        LOG.info("{} serves in epoch {} from frame {}", name, log.epoch(), log.nextFrame());
+        LOG.info("Partition {} is serving in epoch {}, starting at frame {}", name, log.epoch(), log.nextFrame());
         turn.run(t -> {
             now.begin();
             machine.recovered(t);
@@ -252,7 +255,7 @@ public final class Partition<C, R> {
         }
     }
 
-    /** The parts that exist while this owner serves; null before that. */
+    /** Returns the components used while serving, or null before recovery has completed. */
     @Nullable
     Serving serving() {
         return serving;
@@ -266,15 +269,15 @@ public final class Partition<C, R> {
         return phase == Phase.LOST;
     }
 
-    /** Drops the partition because of an error that its next owner may not have. */
+    /** Drops the partition after an error that may not affect the next owner. */
     void lose(Throwable cause) {
         if (phase == Phase.LOST) {
             return;
         }
         boolean wasClosing = phase == Phase.CLOSING;
-        LOG.warn("{} is lost: {}", name, cause.toString());
-        LOG.debug("{} is lost", name, cause);
-        drop(name + " is lost");
+        LOG.warn("Partition {} failed: {}", name, cause.toString());
+        LOG.debug("Partition {} failed", name, cause);
+        drop("partition " + name + " failed");
         Runnable whenClosed = closed;
         if (wasClosing && whenClosed != null) {
             whenClosed.run();
@@ -288,8 +291,8 @@ public final class Partition<C, R> {
             return;
         }
         phase = Phase.LOST;
-        // The machine tells its callers, and one of them may throw. The rest must be dropped and the listener told all
-        // the same.
+        // A callback invoked by the state machine may throw. That must not prevent cleanup or notification of the
+        // listener.
         Outputs.deliver(() -> machine.lost(reason));
         Runnable stop = stopRecovery;
         if (stop != null) {
@@ -305,7 +308,8 @@ public final class Partition<C, R> {
     private void assertOwner() {
         if (!loop.inLoop()) {
             throw new IllegalStateException(
-                    name + " was called from " + Thread.currentThread().getName() + ", which is not its event loop");
+                    "partition " + name + " must be called on its event loop, but was called from "
+                            + Thread.currentThread().getName());
         }
     }
 }

@@ -1,15 +1,15 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.partition;
 
-/** Is told when a partition serves and when it is lost, at most once each, on its loop. */
+/** Receives partition lifecycle events. Each method is called at most once, on the partition's event loop. */
 public interface PartitionListener {
 
-    /** Recovery is done; commands are accepted. */
+    /** Called when recovery has completed and the partition accepts commands. */
     void serving();
 
     /**
-     * The partition is gone with everything that was not durable. Unless {@code cause} is {@link
-     * io.headrace.engine.log.LogException.Kind#FENCED}, a new one may be started in its place.
+     * Called when the partition has failed and its uncommitted state has been discarded. A replacement may be started
+     * unless {@code cause} is {@link io.headrace.engine.log.LogException.Kind#FENCED}.
      */
     void lost(Throwable cause);
 }

@@ -2,20 +2,20 @@
 package io.headrace.engine.partition;
 
 /**
- * Bounds of one partition.
+ * Limits and checkpoint thresholds for one partition.
  *
- * @param maxFramesInFlight frames sent to the log and not yet durable, 1 to 1,024; while fewer are in flight a frame is
- *     sent as soon as the tasks that were queued have run, else it goes on filling
+ * @param maxFramesInFlight the maximum number of unacknowledged frames, 1 to 1,024. Below this limit, a frame is sent
+ *     as soon as the queued tasks have run; otherwise it keeps accumulating records
  * @param tailCacheBytes memory for this owner's newest frames, at least two slabs of {@link FrameCache#SLAB_BYTES}
- * @param moreTail further slabs for newest frames, shared by the partitions of a node. A busy partition uses what idle ones
- *     do not need, so that its data is still in memory when it goes to long-term storage
- * @param readCacheBytes memory for older frames that were read back from the log
- * @param checkpointBytes log bytes after which a checkpoint is taken
- * @param checkpointFrames log frames after which a checkpoint is taken
- * @param checkpointRowBytes bytes of heap taken by changed rows after which a checkpoint is taken
- * @param checkpointMillis milliseconds after which a checkpoint is taken, however little has been logged, at least 1
- * @param soleOwner whether no other process can take the partition over while this one lives, as with a lock on the storage.
- *     There is no former owner then, and {@link Turn#replyConfirmed} costs nothing
+ * @param moreTail additional tail cache slabs shared by the node's partitions. A busy partition borrows capacity from
+ *     idle ones to keep its data in memory until it is written to long-term storage
+ * @param readCacheBytes memory for older frames read back from the log
+ * @param checkpointBytes the number of logged bytes that triggers a checkpoint
+ * @param checkpointFrames the number of logged frames that triggers a checkpoint
+ * @param checkpointRowBytes the heap usage of changed rows that triggers a checkpoint
+ * @param checkpointMillis the interval after which a checkpoint is taken regardless of the amount logged, at least 1
+ * @param soleOwner true if no other process can take over the partition while this one is running, for example because
+ *     the storage is locked. Stale owners are then impossible, and {@link Turn#replyConfirmed} has no overhead
  */
 public record PartitionOptions(
         int maxFramesInFlight,
@@ -28,15 +28,21 @@ public record PartitionOptions(
         long checkpointMillis,
         boolean soleOwner) {
 
-    /** Sizes for a node with a handful of partitions and 1 GiB of direct memory. */
+    /** Defaults for a node with a few partitions and 1 GiB of direct memory. */
     public static final PartitionOptions DEFAULT = new PartitionOptions(4, 48L << 20, 24L << 20, 96L << 20, 50_000);
 
     private static final long ROW_BYTES = 24L << 20;
 
-    /** Writers may wait for the log to be freed, which happens two checkpoints after its data has moved on. */
+    /**
+     * Default checkpoint interval. Writers may be waiting for log space, which is freed two checkpoints after the data
+     * has been moved.
+     */
     private static final long MILLIS = 2 * 60_000L;
 
-    /** Bounds of a partition that another process may take over at any time, with defaults for rows and time. */
+    /**
+     * Creates options for a partition that another process may take over at any time, with the default row threshold
+     * and checkpoint interval.
+     */
     public PartitionOptions(
             int maxFramesInFlight,
             long tailCacheBytes,
@@ -55,26 +61,28 @@ public record PartitionOptions(
                 false);
     }
 
-    /** A budget of {@code bytes} bytes in slabs, shared by {@code partitions} partitions. */
+    /** Creates a slab budget of {@code bytes} bytes, shared by {@code partitions} partitions. */
     public static MemoryBudget moreTail(long bytes, int partitions) {
         return new MemoryBudget(0, Math.max(0, bytes) / FrameCache.SLAB_BYTES, partitions);
     }
 
     public PartitionOptions {
         if (maxFramesInFlight < 1 || maxFramesInFlight > 1024) {
-            throw new IllegalArgumentException("maxFramesInFlight is " + maxFramesInFlight + ", must be 1 to 1024");
+            throw new IllegalArgumentException(
+                    "maxFramesInFlight must be between 1 and 1024, got " + maxFramesInFlight);
         }
         if (tailCacheBytes < 2L * FrameCache.SLAB_BYTES) {
             throw new IllegalArgumentException(
-                    "tailCacheBytes is " + tailCacheBytes + ", must be at least " + 2L * FrameCache.SLAB_BYTES);
+                    "tailCacheBytes must be at least " + 2L * FrameCache.SLAB_BYTES + ", got " + tailCacheBytes);
         }
         if (readCacheBytes < 2L * Partition.READ_AHEAD_BYTES
                 || checkpointBytes < 1
                 || checkpointFrames < 1
                 || checkpointRowBytes < 1
                 || checkpointMillis < 1) {
-            throw new IllegalArgumentException("cache and checkpoint sizes must be positive; readCacheBytes at least "
-                    + 2L * Partition.READ_AHEAD_BYTES);
+            throw new IllegalArgumentException(
+                    "checkpoint thresholds must be positive and readCacheBytes must be at least "
+                            + 2L * Partition.READ_AHEAD_BYTES);
         }
     }
 }

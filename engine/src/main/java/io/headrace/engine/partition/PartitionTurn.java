@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The turn of a partition. There is one at a time, so one object serves them all. */
+/** The partition's {@link Turn} implementation. Turns never overlap, so a single instance is reused. */
 final class PartitionTurn<C, R> implements Turn<C, R> {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionTurn.class);
 
@@ -22,13 +22,13 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
     private boolean executing;
     private int records;
 
-    /** Whether this turn has produced an output: its command cannot be executed again then. */
+    /** Whether this turn has produced output, after which the command cannot be re-executed. */
     private boolean hasOutput;
 
-    /** Whether a failure of this turn loses the partition even if nothing was logged. */
+    /** Whether a failure in this turn is fatal to the partition even if nothing was logged. */
     private boolean mustSucceed;
 
-    /** The caller to tell if this turn fails; null if there is none, or if it is told in another way. */
+    /** The caller to notify if this turn fails; null if there is none or it is notified by other means. */
     private @Nullable ReplyTo<? super R> caller;
 
     private long now;
@@ -42,7 +42,7 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
         return executing;
     }
 
-    /** @param deferred the command, if it was deferred before */
+    /** @param deferred the deferral state, or null on the first execution */
     void execute(C command, ReplyTo<? super R> replyTo, @Nullable DeferredCommand deferred) {
         boolean ended = true;
         try {
@@ -57,9 +57,9 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
             if (records > 0 || mustSucceed) {
                 loseTurn(e);
             } else {
-                // Nothing was changed, so only this command fails.
+                // No state was changed, so only this command fails.
                 LOG.error(
-                        "{} could not execute a {}",
+                        "Partition {} failed to execute {}",
                         partition.name(),
                         command.getClass().getSimpleName(),
                         e);
@@ -74,7 +74,7 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
         }
     }
 
-    /** A command no longer waits for rows. */
+    /** Notifies the row loader that a command is no longer waiting for rows. */
     private void ended(DeferredCommand deferred) {
         Serving now = partition.serving();
         if (now != null && now.rowLoader != null) {
@@ -83,9 +83,9 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
     }
 
     private void loseTurn(Throwable cause) {
-        LOG.error("{} could not finish a turn", partition.name(), cause);
+        LOG.error("Partition {} failed to complete a turn", partition.name(), cause);
         partition.lose(cause);
-        tellCaller(partition.name() + " is lost");
+        tellCaller("partition " + partition.name() + " failed");
     }
 
     private void tellCaller(String reason) {
@@ -101,11 +101,11 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
         }
     }
 
-    /** Executes a command again when rows have been loaded; what was loaded for it before is kept. */
+    /** Defers a command until the missing rows are loaded. Rows loaded for earlier attempts are kept. */
     private void defer(NotInMemory missing, C command, ReplyTo<? super R> replyTo, @Nullable DeferredCommand before) {
         RowLoader rowLoader = current().rowLoader;
         if (records > 0 || hasOutput || mustSucceed || rows == null || rowLoader == null) {
-            loseTurn(new IllegalStateException("rows were missed where none may be read", missing));
+            loseTurn(new IllegalStateException("rows are not in memory, but the command cannot be deferred", missing));
         } else if (before == null) {
             rowLoader.load(missing.reads(), new DeferredCommand(rows.missing(), command, replyTo));
         } else {
@@ -148,7 +148,7 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
     private Serving current() {
         Serving current = partition.serving();
         if (!executing || current == null) {
-            throw new IllegalStateException("a turn was used after it had ended");
+            throw new IllegalStateException("turn has already ended");
         }
         return current;
     }
@@ -173,7 +173,8 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
         FrameSender frames = current().frames;
         int size = record.size();
         if (size > Frame.MAX_RECORD_BYTES || record.type() < 1 || record.type() > 127) {
-            throw new IllegalStateException("a record of type " + record.type() + " has " + size + " bytes");
+            throw new IllegalStateException(
+                    "invalid record type or size: type " + record.type() + ", " + size + " bytes");
         }
         ByteBuf body = frames.append(record, records > 0);
         records++;
@@ -210,7 +211,7 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
         takeOver(replyTo);
     }
 
-    /** The caller need not be told if this turn fails: it gets its answer in another way. */
+    /** Exempts the caller from failure notification, because its reply is now handled elsewhere. */
     private void takeOver(ReplyTo<? super R> replyTo) {
         if (replyTo == caller) {
             caller = null;
@@ -294,7 +295,7 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
         }
     }
 
-    /** A command that is deferred; it is executed again when its rows have been loaded. */
+    /** A deferred command, which is re-executed once its rows are loaded. */
     private final class DeferredCommand extends RowLoader.Deferred {
         private final C command;
         private final ReplyTo<? super R> replyTo;
@@ -308,7 +309,7 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
         @Override
         void loaded() {
             if (!partition.isServing()) {
-                lost(partition.name() + " no longer serves");
+                lost("partition " + partition.name() + " is no longer serving");
             } else if (partition.defersForDisk(command, replyTo, false)) {
                 ended(this);
             } else {
@@ -318,7 +319,7 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
 
         @Override
         void lost(String reason) {
-            // It was deferred before it had done anything.
+            // The command was deferred before it had any effect.
             Outputs.deliver(() -> replyTo.notExecuted(reason));
         }
     }

@@ -7,13 +7,13 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The frames that are not yet committed, oldest first, each with the outputs that wait for it. A frame is committed when it
- * and all frames before it are durable. If it ends inside a batch, the rest of the batch must be durable as well, so that
- * the changes of a command become visible as a whole.
+ * Tracks uncommitted frames, oldest first, and the outputs waiting for them. A frame is committed when it and all
+ * earlier frames are durable. If it ends within a batch, the rest of the batch must also be durable, so that a
+ * command's changes become visible atomically.
  */
 final class PendingFrames {
 
-    /** Something that must not leave the partition before its frame is committed. */
+    /** An output that must not leave the partition until its frame is committed. */
     interface Output {
         void release();
 
@@ -43,7 +43,7 @@ final class PendingFrames {
         return committed;
     }
 
-    /** Makes {@code output} wait for {@code frame}, or releases it at once if that is committed. */
+    /** Holds {@code output} until {@code frame} is committed, or releases it immediately if it already is. */
     void hold(long frame, Output output) {
         if (frame <= committed) {
             output.release();
@@ -53,17 +53,17 @@ final class PendingFrames {
         }
     }
 
-    /** Outputs that wait. */
+    /** Returns the number of held outputs. */
     int held() {
         return held;
     }
 
-    /** A batch goes on from {@code frame} into the next frame. */
+    /** Records that a batch continues from {@code frame} into the next frame. */
     void endsInsideBatch(long frame) {
         pending(frame).endsInsideBatch = true;
     }
 
-    /** The log has {@code frame}. Returns the outputs that this sets free, in the order in which they were held. */
+    /** Marks {@code frame} as durable and returns the outputs that can now be released, in the order they were held. */
     List<Output> durable(long frame) {
         pending(frame).durable = true;
         int count = 0;
@@ -91,7 +91,7 @@ final class PendingFrames {
         return free;
     }
 
-    /** Removes and returns all outputs that wait: nothing more will be committed. */
+    /** Removes and returns all held outputs. Called when no more frames will be committed. */
     List<Output> drain() {
         List<Output> rest = new ArrayList<>();
         frames.forEach(pending -> rest.addAll(pending.outputs));
@@ -100,7 +100,7 @@ final class PendingFrames {
         return rest;
     }
 
-    /** Frames are few (the window and what waits behind it), so a walk from the newest beats an index. */
+    /** Searches from the newest frame. There are few in-flight and queued frames, so this is faster than an index. */
     private Pending pending(long frame) {
         long next = frames.isEmpty() ? committed + 1 : frames.getLast().number + 1;
         for (; next <= frame; next++) {
@@ -113,6 +113,7 @@ final class PendingFrames {
                 return pending;
             }
         }
-        throw new IllegalStateException("frame " + frame + " is committed already, up to " + committed);
+        throw new IllegalStateException(
+                "frame " + frame + " is already committed; last committed frame is " + committed);
     }
 }

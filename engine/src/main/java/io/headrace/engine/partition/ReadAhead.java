@@ -7,7 +7,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a log in order to its end, and fetches the next frames while the caller works on the last ones. */
+/** Reads a log sequentially to its end, prefetching frames while the caller processes the previous ones. */
 final class ReadAhead {
     private final PartitionLog log;
     private final int bytes;
@@ -15,24 +15,24 @@ final class ReadAhead {
     private boolean isReading;
     private boolean isClosed;
 
-    /** Outcome of the last read, until it is taken: frames or a failure. */
+    /** The undelivered result of the last read: either frames or a failure. */
     private @Nullable List<ByteBuf> frames;
 
     private @Nullable Throwable failure;
 
     private @Nullable Callback<List<ByteBuf>> taker;
 
-    /** @param bytes to fetch at a time; as many again may wait to be taken */
+    /** @param bytes the read size; up to the same amount may be buffered in addition */
     ReadAhead(PartitionLog log, int bytes) {
         this.log = log;
         this.bytes = bytes;
     }
 
     /**
-     * Passes the next frames to {@code callback}, which has to release them.
+     * Passes the next frames to {@code callback}, which must release them.
      *
-     * @param first number of the first frame; after the first call, the one that follows the last frame given
-     * @param callback fails as a read of the log does; may be called before this returns
+     * @param first the first frame number; on later calls, it must follow the last delivered frame
+     * @param callback receives the frames or the read failure; may be called before this method returns
      */
     void take(long first, Callback<List<ByteBuf>> callback) {
         taker = callback;
@@ -42,7 +42,7 @@ final class ReadAhead {
         }
     }
 
-    /** Releases the frames that have not been taken, also those of a read that is under way. */
+    /** Releases all undelivered frames, including those of an in-flight read. */
     void close() {
         isClosed = true;
         if (frames != null) {
@@ -73,7 +73,7 @@ final class ReadAhead {
         deliver();
     }
 
-    /** Passes the outcome of a read to the caller that waits; false if there is no outcome or no caller. */
+    /** Delivers the read result to the waiting callback. Returns false if there is no result or no callback. */
     private boolean deliver() {
         Callback<List<ByteBuf>> waiting = taker;
         if (waiting == null) {

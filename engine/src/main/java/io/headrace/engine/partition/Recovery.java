@@ -23,23 +23,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recovers a fresh state machine from an opened log: restores the newest intact checkpoint, then replays every frame after
- * it. Changed rows are written to the base now and then, so that they take no more memory than while serving.
+ * Recovers a new state machine from an open log by restoring the newest intact checkpoint and replaying all later
+ * frames. Changed rows are periodically written to the base, so that they use no more memory than in normal operation.
  */
 public final class Recovery {
     private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
 
-    /** Rows to fetch at a time, at most: those that a record misses, and those that the next records will miss. */
+    /** Maximum number of rows per load, covering both the current record and upcoming records. */
     private static final int ROWS_TOGETHER = 4_096;
 
-    /** Up to this many fetched rows are kept for the next records: some rows name others that are needed with them. */
+    /**
+     * Maximum number of loaded rows retained for upcoming records. Some rows reference others that must be in memory at
+     * the same time.
+     */
     private static final int KEPT_ROWS = 2 * ROWS_TOGETHER;
 
     /**
-     * How a recovery went.
+     * The result of a recovery.
      *
-     * @param from the checkpoint that it began with; null if it began with the first frame of the log
-     * @param replayedBytes bytes of the log that were replayed
+     * @param from the restored checkpoint, or null if the log was replayed from its first frame
+     * @param replayedBytes the number of log bytes replayed
      */
     record Recovered(@Nullable Restorable from, long replayedBytes) {}
 
@@ -51,7 +54,7 @@ public final class Recovery {
     private final PartitionOptions options;
     private final ReadAhead ahead;
 
-    /** Frames that are being applied, the present one first. */
+    /** Frames still to be applied, starting with the current one. */
     private final Deque<ByteBuf> left = new ArrayDeque<>();
 
     private Replay replay;
@@ -77,9 +80,7 @@ public final class Recovery {
         this.replay = new Replay(machine, 1);
     }
 
-    /**
-     * Recovers a machine that will not serve, for offline repair. The caller closes the log and the store.
-     */
+    /** Recovers a state machine for offline repair, without serving. The caller must close the log and the store. */
     public static void offline(
             String name,
             StateMachine<?, ?> machine,
@@ -96,13 +97,14 @@ public final class Recovery {
         }));
     }
 
-    /** May be called once. If it fails or is abandoned, {@link #close} must be called. */
+    /** Runs the recovery. May be called only once. If recovery fails or is cancelled, {@link #close} must be called. */
     void run(Callback<Recovered> recovered) {
         restore(log.checkpoints(), null, recovered);
     }
 
     /**
-     * Restores the first intact checkpoint. If there is none, the whole log is replayed, provided that it is still there.
+     * Restores the first intact checkpoint. If there is none, replays the whole log, provided it has not been
+     * truncated.
      */
     private void restore(List<Checkpoint> checkpoints, @Nullable Throwable damage, Callback<Recovered> recovered) {
         if (checkpoints.isEmpty()) {
@@ -121,10 +123,10 @@ public final class Recovery {
                 return;
             }
             LOG.error(
-                    "{} cannot be recovered from {}, {}: {}",
+                    "Failed to recover partition {} from {}, {}: {}",
                     name,
                     checkpoint,
-                    older.isEmpty() ? "and there is no older checkpoint" : "tries the one before",
+                    older.isEmpty() ? "and no older checkpoint exists" : "falling back to the previous checkpoint",
                     cause.getMessage());
             restore(older, damage == null ? cause : damage, recovered);
         }));
@@ -149,7 +151,7 @@ public final class Recovery {
         replay(recovered);
     }
 
-    /** Releases the frames that were read. The log and the checkpoints must have been closed. */
+    /** Releases the buffered frames. The log and the checkpoint store must already be closed. */
     void close() {
         ahead.close();
         replay.finish();
@@ -164,7 +166,7 @@ public final class Recovery {
             replay.finish();
             if (replayedFrames > 0) {
                 LOG.info(
-                        "{} has replayed {} frames with {} bytes, and fetched rows {} times",
+                        "Partition {} replayed {} frames ({} bytes) with {} row loads",
                         name,
                         replayedFrames,
                         replayedBytes,
@@ -172,11 +174,11 @@ public final class Recovery {
             }
             recovered.done(new Recovered(from, replayedBytes));
         } else if (replay.next() < log.firstFrame() || replay.next() > log.nextFrame()) {
-            // A log that ends before the checkpoint has lost frames, and would give their numbers to new ones.
+            // A log that ends before the checkpoint has lost frames and would reuse their numbers.
             recovered.failed(new LogException(
                     LogException.Kind.CORRUPT,
-                    name + " needs its log from frame " + replay.next() + " on to recover, but that has frames "
-                            + log.firstFrame() + " to " + (log.nextFrame() - 1)));
+                    "cannot recover partition " + name + ": replay must start at frame " + replay.next()
+                            + ", but the log contains frames " + log.firstFrame() + " to " + (log.nextFrame() - 1)));
         } else {
             ahead.take(replay.next(), Callback.of(frames -> apply(frames, recovered), recovered::failed));
         }
@@ -206,7 +208,7 @@ public final class Recovery {
         applyNext(null, recovered);
     }
 
-    /** @param loaded the rows fetched for these frames; null if none were needed yet */
+    /** @param loaded the rows loaded for the current frames, or null if none were needed yet */
     private void applyNext(@Nullable LoadedRows loaded, Callback<Recovered> recovered) {
         try {
             use(loaded);
@@ -238,7 +240,7 @@ public final class Recovery {
         }
     }
 
-    /** @param before what has been fetched for these frames already */
+    /** @param before the rows already loaded for the current frames */
     private void load(NotInMemory missing, @Nullable LoadedRows before, Callback<Recovered> recovered) {
         if (rows == null) {
             recovered.failed(missing);
@@ -252,7 +254,7 @@ public final class Recovery {
                 .load(together(missing), into, Callback.of(loaded -> applyNext(loaded, recovered), recovered::failed));
     }
 
-    /** The reads that are missing now, and those that the next records will miss. */
+    /** Returns the reads required by the current record and by upcoming records. */
     private List<RowRead> together(NotInMemory missing) {
         Map<String, RowRead> reads = new LinkedHashMap<>();
         missing.reads().forEach(read -> reads.put(read.toString(), read));

@@ -8,11 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Feeds the records of recovered frames to a state machine, whole batches only. A batch without its end is dropped when the
- * log ends or a new epoch begins: no reply to its command was ever released.
+ * Applies the records of recovered frames to a state machine, in complete batches only. An incomplete batch is dropped
+ * when the log ends or a new epoch begins, which is safe because its reply was never released.
  */
 final class Replay {
-    /** Kernel record that opens an epoch; body: i64 epoch, i64 milliseconds since the Unix epoch. */
+    /** Type of the internal record that starts an epoch. Body: i64 epoch, i64 milliseconds since the Unix epoch. */
     static final int EPOCH_START = 0;
 
     static final int EPOCH_START_BYTES = 16;
@@ -24,32 +24,32 @@ final class Replay {
     private long next;
     private long epoch;
 
-    /** The present frame. Its next record is at {@code position}, and {@code left} records are still to be applied. */
+    /** The current frame. Its next record starts at {@link #position}, and {@link #left} records remain. */
     private ByteBuf frame = Unpooled.EMPTY_BUFFER;
 
     private int position;
     private int left;
 
-    /** How many records of the open batch have been applied; 0 until its last record is reached. */
+    /** Number of applied records in the open batch; 0 until the batch's last record is reached. */
     private int applied;
 
-    /** Begins with frame {@code first}. */
+    /** Creates a replayer that starts at frame {@code first}. */
     Replay(StateMachine<?, ?> machine, long first) {
         this.machine = machine;
         this.next = first;
     }
 
-    /** Number of the frame that is expected next. */
+    /** Returns the next expected frame number. */
     long next() {
         return next;
     }
 
-    /** Begins with one frame, to be applied by {@link #proceed}; the caller keeps ownership of it. */
+    /** Sets the frame to be applied by {@link #proceed}. The caller retains ownership of the buffer. */
     void begin(ByteBuf bytes) {
         Frame.verify(bytes, next);
         long frameEpoch = Frame.epoch(bytes);
         if (frameEpoch < epoch) {
-            throw Frame.corrupt(next, "its epoch " + frameEpoch + " is below " + epoch + ", that of a frame before it");
+            throw Frame.corrupt(next, "epoch " + frameEpoch + " is lower than the previous frame's epoch " + epoch);
         }
         epoch = frameEpoch;
         frame = bytes;
@@ -57,39 +57,37 @@ final class Replay {
         left = Frame.recordCount(bytes);
     }
 
-    /**
-     * Applies the rest of the frame. After a {@link NotInMemory}, the next call resumes with the record that missed rows.
-     */
+    /** Applies the rest of the frame. After a {@link NotInMemory}, the next call resumes at the same record. */
     void proceed() {
         int end = frame.writerIndex();
         for (; left > 0; left--) {
             if (end - position < Frame.RECORD_HEADER_BYTES) {
-                throw Frame.corrupt(next, "a record header is cut off");
+                throw Frame.corrupt(next, "truncated record header");
             }
             int type = frame.getUnsignedByte(position);
             int flags = frame.getByte(position + 1);
             int length = frame.getInt(position + 2);
             int body = position + Frame.RECORD_HEADER_BYTES;
             if (length < 0 || length > end - body) {
-                throw Frame.corrupt(next, "a record is longer than the frame");
+                throw Frame.corrupt(next, "record length exceeds the frame size");
             }
             record(type, (flags & Frame.END_OF_BATCH) != 0, body, length);
             position = body + length;
         }
         if (position != end) {
-            throw Frame.corrupt(next, "there are bytes behind its last record");
+            throw Frame.corrupt(next, "trailing bytes after the last record");
         }
         frame = Unpooled.EMPTY_BUFFER;
         next++;
     }
 
-    /** Visits records that are still to be applied. */
+    /** Visitor for records that have not been applied yet. */
     interface Ahead {
         /** Returns false to stop. */
         boolean record(int type, ByteBuf body);
     }
 
-    /** Visits the records to be applied next: those of the open batch, of this frame, and of the frames behind it. */
+    /** Visits the upcoming records in the open batch, the current frame and the following frames. */
     void ahead(Iterable<ByteBuf> behind, Ahead ahead) {
         for (Part part : openBatch.subList(applied, openBatch.size())) {
             if (!ahead.record(part.type, part.body.slice())) {
@@ -124,7 +122,7 @@ final class Replay {
         return true;
     }
 
-    /** The log has ended. */
+    /** Drops any incomplete batch at the end of the log. */
     void finish() {
         dropOpenBatch();
     }

@@ -4,41 +4,42 @@ package io.headrace.engine.partition;
 import java.util.function.Consumer;
 
 /**
- * Where the reply to a command goes. Exactly one of {@link #reply}, {@link #lost} and {@link #notExecuted} is called, once,
- * on the loop of the partition; an implementation hands over to its own thread and returns at once.
+ * Receives the outcome of a command. Exactly one of {@link #reply}, {@link #lost} and {@link #notExecuted} is called,
+ * once, on the partition's event loop. Implementations must hand off to their own thread and return immediately.
  */
 public interface ReplyTo<R> {
 
-    /** The command was executed and everything that the reply could have observed is durable. */
+    /** Called when the command has been executed and all state that the reply depends on is durable. */
     void reply(R reply);
 
     /**
-     * It is unknown whether the command took effect. The partition was lost (fenced, failed or closed) before the reply
-     * could be released, or could not read the data for it.
+     * Called when the command's outcome is unknown: the partition was fenced, failed or closed before the reply could
+     * be released, or the required data could not be read.
      */
     void lost(String reason);
 
     /**
-     * The command had no effect, usually because the partition is not here (any more). It may be sent to the present owner.
+     * Called when the command had no effect, usually because this node does not own the partition. The command may be
+     * retried on the current owner.
      */
     default void notExecuted(String reason) {
         lost(reason);
     }
 
     /**
-     * Whether the client has gone, so that a command which is not executed yet can be dropped. May be asked from any
-     * thread; once true it stays true.
+     * Returns whether the client has disconnected, in which case an unexecuted command can be dropped. May be called
+     * from any thread. Once true, the result never changes.
      */
     default boolean isAbandoned() {
         return false;
     }
 
-    /** For commands whose outcome nobody needs to know. */
+    /** Returns a receiver that ignores the outcome. */
     static <R> ReplyTo<R> none() {
         return ifLost(reason -> {});
     }
 
-    /** For commands that have no reply. */
+    /** Returns a receiver that handles only failures, for commands without a reply. */
     static <R> ReplyTo<R> ifLost(Consumer<String> lost) {
         return new ReplyTo<>() {
             @Override

@@ -6,11 +6,11 @@ import java.util.Deque;
 import java.util.function.BooleanSupplier;
 
 /**
- * Defers commands that change many rows while the local disk is behind with those changed before. So their senders slow
- * down to the disk's pace, and the partition goes on with all other commands.
+ * Defers commands that change many rows while row writes to the local disk are backlogged. This throttles their senders
+ * to the disk's throughput without delaying other commands.
  *
- * <p>The number of deferred commands is bounded. Their memory is counted by their senders, like that of commands which wait
- * for the log: enough of them slow a whole node down.
+ * <p>The number of deferred commands is bounded. As with commands waiting for the log, senders account for their
+ * memory, so a large backlog slows down the whole node.
  */
 final class RowBackPressure {
     private static final int WAITING_MAX = 16_384;
@@ -20,15 +20,15 @@ final class RowBackPressure {
     private final BooleanSupplier isBehind;
     private final Deque<Waiting> waiting = new ArrayDeque<>();
 
-    /** Commands that have been deferred before, and go first. */
+    /** Previously deferred commands, which have priority. */
     private final Deque<Waiting> again = new ArrayDeque<>();
 
-    /** @param isBehind whether too many changed rows wait to be written */
+    /** @param isBehind returns whether the backlog of unwritten rows is too large */
     RowBackPressure(BooleanSupplier isBehind) {
         this.isBehind = isBehind;
     }
 
-    /** @param isNew whether the command has just arrived, and so must not pass those that wait */
+    /** @param isNew whether the command has just arrived and therefore must not overtake waiting commands */
     boolean mustWait(boolean isNew) {
         return (isNew && !isEmpty()) || isBehind.getAsBoolean();
     }
@@ -37,11 +37,11 @@ final class RowBackPressure {
         if (waiting.size() + again.size() < WAITING_MAX) {
             (isNew ? waiting : again).addLast(new Waiting(execute, replyTo));
         } else {
-            Outputs.deliver(() -> replyTo.notExecuted("too many commands wait for the local disk already"));
+            Outputs.deliver(() -> replyTo.notExecuted("too many commands are waiting for the local disk"));
         }
     }
 
-    /** Executes deferred commands in their order, until the disk is behind again. */
+    /** Executes deferred commands in order until the disk is backlogged again. */
     void resume() {
         while (!isEmpty() && !isBehind.getAsBoolean()) {
             next().execute.run();

@@ -15,26 +15,26 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Fetches rows that commands need and that are not in memory. Each command gets its own, so it has them when it is executed
- * again, whatever else is read meanwhile.
+ * Loads the rows required by deferred commands. Each command holds its own rows, so other reads cannot evict them
+ * before it is re-executed.
  *
- * <p>The memory for loaded rows is bounded: few loads run at a time, each for several commands, and a command that needs
- * more rows after its first load goes ahead of those that still wait for theirs. The number of waiting commands is bounded,
- * too. The memory of the commands themselves is counted by their senders.
+ * <p>To bound the memory for loaded rows, only a few loads run concurrently, each serving several commands, and
+ * follow-up loads take priority over first loads. The number of waiting commands is also bounded. Senders account for
+ * the memory of the commands themselves.
  */
 final class RowLoader {
     private static final int LOADS_MAX = 8;
     private static final int WAITING_MAX = 16_384;
 
-    /** Commands whose rows are loaded together, at most. */
+    /** Maximum number of commands per load. */
     private static final int TOGETHER_MAX = 64;
 
-    /** A command that is deferred until rows have been loaded. */
+    /** A command deferred until its rows are loaded. */
     abstract static class Deferred {
         private long number;
         private List<RowRead> reads = List.of();
 
-        /** What has been loaded for it so far. */
+        /** The rows loaded for this command so far. */
         private LoadedRows rows;
 
         Deferred(LoadedRows rows) {
@@ -58,7 +58,7 @@ final class RowLoader {
     private final Set<Deferred> loading = new LinkedHashSet<>();
     private int loads;
 
-    /** All commands that were deferred and have not ended, in ascending order of their numbers. */
+    /** All incomplete deferred commands, ordered by sequence number. */
     private final Set<Deferred> deferred = new LinkedHashSet<>();
 
     private final Deque<Follower> followers = new ArrayDeque<>();
@@ -73,7 +73,7 @@ final class RowLoader {
     /** Loads rows for a command that has not been deferred before. */
     void load(List<RowRead> reads, Deferred command) {
         if (closed || waiting.size() >= WAITING_MAX) {
-            command.lost(closed ? "the partition is lost" : "too many commands wait for rows already");
+            command.lost(closed ? "partition is no longer serving" : "too many commands are waiting for rows");
             return;
         }
         command.number = ++last;
@@ -83,10 +83,10 @@ final class RowLoader {
         loadNext();
     }
 
-    /** Loads more rows for a command that needs them beside those that it has. */
+    /** Loads additional rows for an already deferred command. */
     void loadMore(List<RowRead> reads, Deferred command) {
         if (closed) {
-            command.lost("the partition is lost");
+            command.lost("partition is no longer serving");
             return;
         }
         if (!rows.isCurrent(command.rows)) {
@@ -97,7 +97,7 @@ final class RowLoader {
         loadNext();
     }
 
-    /** A command was executed and is no longer deferred. */
+    /** Marks a deferred command as completed. */
     void ended(Deferred command) {
         deferred.remove(command);
         long first = deferred.isEmpty() ? Long.MAX_VALUE : deferred.iterator().next().number;
@@ -106,7 +106,10 @@ final class RowLoader {
         }
     }
 
-    /** Runs an action when all commands that are deferred now have ended; never if there are none, or the partition is lost. */
+    /**
+     * Runs an action after all currently deferred commands have completed. The action never runs if no command is
+     * deferred or the partition is lost.
+     */
     void afterDeferred(Runnable action) {
         if (!deferred.isEmpty()) {
             followers.addLast(new Follower(last, action));
@@ -124,7 +127,10 @@ final class RowLoader {
         all.forEach(command -> command.lost(reason));
     }
 
-    /** Starts loads. Waiting commands are divided among those that may run, because each load costs two thread switches. */
+    /**
+     * Starts loads, dividing the waiting commands among the free load slots because each load costs two thread
+     * switches.
+     */
     private void loadNext() {
         while (!closed && loads < LOADS_MAX && !waiting.isEmpty()) {
             int free = LOADS_MAX - loads;

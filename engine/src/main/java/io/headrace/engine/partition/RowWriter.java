@@ -11,32 +11,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the changed rows of a partition into its base on the local disk, all of them at a time. If that keeps failing, the
- * partition is given up before the rows fill the heap; its next owner recovers what was committed.
+ * Writes a partition's changed rows to its base on the local disk, all in one write. If writes keep failing, the
+ * partition is failed before the rows fill the heap, and the next owner recovers the committed state.
  */
 final class RowWriter {
     private static final Logger LOG = LoggerFactory.getLogger(RowWriter.class);
 
-    /** The disk is behind once rows wait that take this many times {@code dueBytes}. */
+    /** The backlog is considered high once unwritten rows reach this multiple of {@link #dueBytes}. */
     private static final int BEHIND = 2;
 
-    /** While the disk is behind, the partition is given up when one write has taken this long. */
+    /** The partition fails if a single write takes this long while the backlog is high. */
     private static final long MAX_WRITE_MILLIS = 60_000;
 
     /**
-     * While rows cannot be written, the partition is given up once they take this many times {@code dueBytes} and 64 MiB.
+     * While rows cannot be written, the partition fails once they reach both this multiple of {@link #dueBytes} and 64
+     * MiB.
      */
     private static final int MAX_UNWRITTEN = 4;
 
     private static final long MIN_UNWRITTEN_BYTES = 64L << 20;
 
     /**
-     * The partition is given up when its base has refused changes this many times in a row. Not at once: if the disk is the
-     * reason, the next owner's base will be no better, and partitions would do nothing but recover.
+     * Number of consecutive writes rejected by the base after which the partition fails. Failing immediately would
+     * cause a recovery loop if the disk is at fault, because the next owner's base would fail too.
      */
     private static final int MAX_REFUSALS = 3;
 
-    /** Time between two attempts after one has failed. */
+    /** Retry delay after a failed write. */
     private static final long RETRY_MILLIS = 10_000;
 
     private final String name;
@@ -50,10 +51,10 @@ final class RowWriter {
     private long writingSince;
     private int refusals;
 
-    /** Why the last attempt failed; empty if it did not. */
+    /** The error from the last attempt, or empty if it succeeded. */
     private String problem = "";
 
-    /** @param dueBytes heap taken by changed rows at which they are to be written */
+    /** @param dueBytes the heap usage of changed rows that triggers a write */
     RowWriter(
             String name,
             LayeredState rows,
@@ -69,7 +70,7 @@ final class RowWriter {
         this.lose = lose;
     }
 
-    /** Gives up the partition if its changed rows cannot be written and take too much memory. */
+    /** Fails the partition if its changed rows cannot be written and use too much memory. */
     void tick() {
         long changed = rows.changedBytes();
         boolean isStuck = writing || !problem.isEmpty();
@@ -78,12 +79,15 @@ final class RowWriter {
         if ((isStuck && isTooMuch) || hangs) {
             lose.accept(new LogException(
                     LogException.Kind.UNAVAILABLE,
-                    changed + " bytes of changed rows wait for the local disk, which "
-                            + (problem.isEmpty() ? "is too slow" : "fails: " + problem)));
+                    "cannot write " + changed + " bytes of changed rows because the local disk "
+                            + (problem.isEmpty() ? "is too slow" : "is failing: " + problem)));
         }
     }
 
-    /** Whether large changes should wait for the disk. Not for one that fails: they might wait for ever. */
+    /**
+     * Returns whether large changes should wait for the disk. Returns false if the disk is failing, since they could
+     * wait indefinitely.
+     */
     boolean isBehind() {
         return problem.isEmpty() && rows.changedBytes() / BEHIND >= dueBytes;
     }
@@ -92,16 +96,15 @@ final class RowWriter {
         return writing;
     }
 
-    /** Whether enough has changed to be written. */
+    /** Returns whether enough rows have changed to start a write. */
     boolean isDue() {
         return !writing && rows.changedBytes() >= dueBytes && !backoff.isResting(clock.millis());
     }
 
     /**
-     * Writes all rows that have changed until now, then calls {@code written} or {@code failed}, unless the partition is
-     * lost.
+     * Writes all rows changed so far, then calls {@code written} or {@code failed}, unless the partition is lost.
      *
-     * @param failed told of a failure that may pass
+     * @param failed receives a failure that may be transient
      */
     void write(Runnable written, Consumer<Throwable> failed) {
         writing = true;
@@ -122,7 +125,7 @@ final class RowWriter {
                             backoff.failed(clock.millis());
                             problem = cause.toString();
                             rows.unfreeze();
-                            LOG.warn("{} could not write changed rows, will try again: {}", name, problem);
+                            LOG.warn("Partition {} failed to write changed rows, will retry: {}", name, problem);
                             if (isRefusal(cause) && ++refusals >= MAX_REFUSALS) {
                                 lose.accept(ofDisk(cause));
                             } else {
@@ -132,8 +135,8 @@ final class RowWriter {
     }
 
     /**
-     * Classifies a failure to write rows for the placement of partitions. A base that takes no changes does not mean that
-     * the partition is damaged: it is on this machine's disk, and an owner elsewhere has another one.
+     * Classifies a row write failure for partition placement. A base that rejects writes does not imply a corrupt
+     * partition: the base is on the local disk, and an owner on another node has its own.
      */
     static Throwable ofDisk(Throwable cause) {
         return isRefusal(cause)

@@ -7,7 +7,7 @@ import io.headrace.engine.partition.PendingFrames.Output;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The parts of a partition that exist only while this owner serves. */
+/** The partition components that exist only while this owner is serving. */
 final class Serving implements FrameSender.Listener {
     private final Partition<?, ?> partition;
     final PartitionLog log;
@@ -39,7 +39,7 @@ final class Serving implements FrameSender.Listener {
         this.backPressure = new RowBackPressure(checkpointer::areRowsBehind);
     }
 
-    /** Logs this owner's first record. It voids a batch that the owner before left unfinished. */
+    /** Logs this owner's epoch marker, which invalidates any incomplete batch from the previous owner. */
     void begin() {
         frames.mark(partition.clock.millis());
     }
@@ -53,7 +53,7 @@ final class Serving implements FrameSender.Listener {
     public void committed(List<Output> free) {
         for (Output output : free) {
             if (partition.isLost()) {
-                output.drop(partition.name() + " is lost");
+                output.drop("partition " + partition.name() + " failed");
             } else {
                 output.release();
             }

@@ -6,93 +6,97 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A deterministic state machine that a {@link Partition} runs: {@link #execute} reads state and logs records through
- * its {@link Turn}; {@link #apply} is the only method that changes durable state, live and in recovery, and it sees
- * nothing but the bytes that were logged.
+ * A deterministic state machine run by a {@link Partition}. {@link #execute} reads state and logs records through its
+ * {@link Turn}. {@link #apply} is the only method that changes durable state, both in normal operation and during
+ * recovery, and its only input is the logged record.
  *
- * <p>Beside durable state a machine may keep volatile state of its present owner (waiting reads, connections, running
- * calls). That starts empty with each owner and must never influence what {@link #apply} does.
+ * <p>A state machine may also keep transient state, such as pending reads, connections and in-flight calls. This state
+ * starts empty for each owner and must never affect {@link #apply}.
  *
- * @param <C> commands
- * @param <R> replies
+ * @param <C> the command type
+ * @param <R> the reply type
  */
 public interface StateMachine<C, R> {
 
     /**
-     * Executes one command: checks it against the state, logs records, and replies now or later. All records that one
-     * call logs form a batch: after a crash either all of them are replayed or none.
+     * Executes a command: validates it against the state, logs records, and replies immediately or later. The records
+     * logged by one call form a batch, which is replayed atomically after a crash.
      */
     void execute(C command, ReplyTo<? super R> replyTo, Turn<C, R> turn);
 
     /**
-     * Applies one record. While the machine serves, the rows for that are in memory, because the command that logged the
-     * record needed them as well. In replay they may be missing. Then this throws
-     * {@link io.headrace.engine.state.NotInMemory} before it changes anything, and the same record is applied again.
+     * Applies a record. In normal operation the required rows are in memory, because the command that logged the record
+     * also needed them. If rows are missing during replay, this method throws
+     * {@link io.headrace.engine.state.NotInMemory} before changing any state, and the record is retried.
      *
-     * @param type as in {@link LogRecord#type()}
-     * @param body the record's bytes; valid during the call only. Keep (frame, offset), not the buffer
-     * @param frame number of the frame that holds the record
-     * @param offset position in the frame where {@code body} starts, for {@link Turn#frame}
+     * @param type see {@link LogRecord#type()}
+     * @param body the record body, valid only during this call; keep the frame number and offset instead of the buffer
+     * @param frame the number of the frame that contains the record
+     * @param offset the offset of {@code body} within the frame, for use with {@link Turn#frame}
      */
     void apply(int type, ByteBuf body, long frame, int offset);
 
     /**
-     * Finds out which rows {@link #apply} will miss for a record that is still to come, as far as that is known before the
-     * records in front of it are applied. Called in replay, so that the rows for many records are fetched together.
+     * Checks that the rows needed to {@link #apply} an upcoming record are in memory, as far as they can be determined
+     * before the preceding records are applied. Called during replay to load the rows for many records at once.
      *
-     * @throws io.headrace.engine.state.NotInMemory with what is missing
+     * @throws io.headrace.engine.state.NotInMemory listing the missing rows
      */
     default void need(int type, ByteBuf body) {}
 
     /**
-     * Durable state that is kept as rows, apart from the snapshot; null if there are none. Always the same object.
+     * Returns the durable state stored as rows outside the snapshot, or null if there is none. Always returns the same
+     * instance.
      *
-     * <p>A command reads its rows before it logs or answers anything: a read may throw
-     * {@link io.headrace.engine.state.NotInMemory}, and the command is then executed again. {@link #tick} and
-     * {@link #recovered} read no rows.
+     * <p>A command must read its rows before it logs or replies, because a read may throw
+     * {@link io.headrace.engine.state.NotInMemory} and cause the command to be re-executed. {@link #tick} and
+     * {@link #recovered} must not read rows.
      */
     default @Nullable LayeredState rows() {
         return null;
     }
 
     /**
-     * Whether a command may change rows faster than a disk takes them. Such commands are deferred while the disk is behind,
-     * and others pass them.
+     * Returns whether the command may change rows faster than the disk can write them. Such commands are deferred while
+     * the disk is backlogged, and other commands may overtake them.
      */
     default boolean changesManyRows(C command) {
         return false;
     }
 
-    /** Called in replay after each frame: releases memory beyond the machine's bound. */
+    /** Releases memory above the state machine's limit. Called after each frame during replay. */
     default void trim() {}
 
     /**
-     * Writes changed state into {@link #rows} before a checkpoint, as much as one turn may cost. Called in turn after turn,
-     * with commands in between, until it returns true: then {@link #snapshot} can write the little that is left.
+     * Writes changed state to {@link #rows} before a checkpoint, limited to one turn's worth of work. Called
+     * repeatedly, interleaved with commands, until it returns true; {@link #snapshot} then writes the small remainder.
      */
     default boolean writeRows() {
         return true;
     }
 
     /**
-     * Writes the whole durable state except {@link #rows}, starting with a format version. Changed state that belongs into
-     * rows is written there first.
+     * Serializes all durable state except {@link #rows}, starting with a format version. Pending changes to row-backed
+     * state are written to the rows first.
      */
     void snapshot(ByteBuf out);
 
-    /** Reads what {@link #snapshot} wrote, this version's or any older one's; called once, on a fresh machine. */
+    /** Restores a {@link #snapshot} written by this or any older version. Called once, on a new instance. */
     void restore(ByteBuf in);
 
-    /** Called once, after recovery and before the first command of this owner: drop or resume unfinished work. */
+    /** Drops or resumes unfinished work. Called once, after recovery and before this owner's first command. */
     void recovered(Turn<C, R> turn);
 
-    /** Called now and then (about ten times a second): time-outs, retries, background work. */
+    /** Drives timeouts, retries and background work. Called about ten times per second. */
     void tick(Turn<C, R> turn);
 
-    /** The oldest frame whose bytes the state still refers to, or {@link Long#MAX_VALUE}: the log keeps it readable. */
+    /**
+     * Returns the oldest frame that the state still references, or {@link Long#MAX_VALUE} if there is none. The log
+     * retains this frame.
+     */
     long oldestFrame();
 
-    /** The part of its heap bound that the state takes: 1 at the bound, 0 if it is not measured. */
+    /** Returns the state's heap usage as a fraction of its limit, or 0 if it is not measured. */
     default double heapTaken() {
         return 0;
     }
@@ -100,6 +104,6 @@ public interface StateMachine<C, R> {
     /** Releases the buffers of a reply that will never be delivered. */
     default void discard(R reply) {}
 
-    /** The partition is gone: tells every {@link ReplyTo} that the machine still holds. */
+    /** Called when the partition is dropped. Must notify every {@link ReplyTo} that the state machine still holds. */
     void lost(String reason);
 }

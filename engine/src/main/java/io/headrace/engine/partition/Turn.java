@@ -7,101 +7,108 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link StateMachine} may do while it executes a command. Valid during that call only, on the partition's loop.
+ * The operations available to a {@link StateMachine} while it executes a command. Valid only during that call, on the
+ * partition's event loop.
  *
- * <p>All output is gated: nothing leaves the partition before the log has committed every record that was logged before
- * the output was given, by this command or an earlier one.
+ * <p>An output leaves the partition only after all records logged before it, by this or an earlier command, are
+ * committed.
  */
 public interface Turn<C, R> {
 
-    /** Wall-clock time of this turn, in milliseconds since the Unix epoch. */
+    /** Returns the wall-clock time of this turn, in milliseconds since the Unix epoch. */
     long now();
 
-    /** Epoch of this owner of the partition: above that of every former owner. */
+    /** Returns the current owner's epoch, which is greater than that of any previous owner. */
     long epoch();
 
-    /** Randomness for ids; what is drawn must go into a record if state depends on it. */
+    /** Returns the random generator for IDs. Generated values that affect the state must be stored in a record. */
     RandomGenerator random();
 
-    /** Writes a record to the log and applies it: when this returns, the state has changed. */
+    /** Logs and applies a record. The state is updated before this method returns. */
     void log(LogRecord record);
 
-    /** Replies once everything logged so far is committed. */
+    /** Replies once all records logged so far are committed. */
     void reply(ReplyTo<? super R> replyTo, R reply);
 
     /**
-     * Replies once everything logged so far is committed and the log has proved that no newer owner had taken over when the
-     * command was executed. For a reply that the receiver acts on irrevocably, such as that something does <em>not</em>
-     * exist: a former owner that does not know it was replaced may have missed its creation. Costs a frame if nothing else
-     * is being logged, and nothing where there cannot be a former owner.
+     * Replies once all records logged so far are committed and the log has confirmed that this owner was current when
+     * the command was executed. Use this for replies that the receiver acts on irreversibly, such as "not found": a
+     * stale owner may have missed the creation. Costs one extra frame on an idle partition, and has no overhead where
+     * stale owners are impossible.
      */
     void replyConfirmed(ReplyTo<? super R> replyTo, R reply);
 
-    /** As {@link #replyConfirmed(ReplyTo, Object)}, for a reply that depends on nothing later than {@code frame}. */
+    /** Like {@link #replyConfirmed(ReplyTo, Object)}, for a reply that depends only on frames up to {@code frame}. */
     void replyConfirmed(long frame, ReplyTo<? super R> replyTo, R reply);
 
     /**
-     * Replies once {@code frame} is committed, which may be at once: for a reply that depends on nothing later, such as
-     * a read of data that stands in that frame or before it.
+     * Replies once {@code frame} is committed, possibly immediately. Use this for replies that depend on no later
+     * frame, such as a read of data in or before that frame.
      */
     void replyAfter(long frame, ReplyTo<? super R> replyTo, R reply);
 
     /**
-     * Sets the caller to tell if the turn fails from here on, unless it is answered before. At first that is the sender of
-     * the command. A machine passes null if it keeps the caller, to answer it in a later turn or in
-     * {@link StateMachine#lost}. If it executes a command that it has kept, it passes the caller of that command.
+     * Sets the caller to notify if the turn fails before replying. Initially this is the command's sender. Pass null if
+     * the state machine retains the caller, to complete it in a later turn or in {@link StateMachine#lost}. When
+     * executing a retained command, pass that command's caller.
      */
     void setCaller(@Nullable ReplyTo<? super R> caller);
 
     /**
-     * Has the partition lost if the turn fails from here on, even if it has logged nothing. For answers to the machine's own
-     * calls, which do not come again, and for commands that later ones must not pass. The rest of the turn must not miss rows.
+     * Makes any subsequent failure in this turn fatal to the partition, even if nothing was logged. Use this for
+     * replies to the state machine's own calls, which are not redelivered, and for commands that must not be overtaken.
+     * The rest of the turn must read only rows that are in memory.
      */
     void mustSucceed();
 
     /**
-     * Runs {@code output} (a call to another partition, say) once everything logged so far is committed. It is dropped if
-     * the partition is lost first.
+     * Runs {@code output}, such as a call to another partition, once all records logged so far are committed. The
+     * output is dropped if the partition is lost first.
      */
     void afterCommit(Runnable output);
 
-    /** Number of the newest committed frame. */
+    /** Returns the number of the last committed frame. */
     long committedFrame();
 
     /**
-     * The last frame that a rebuild from long-term storage would restore; {@link Long#MAX_VALUE} if the partition's checkpoints are not kept there.
+     * Returns the last frame that a rebuild from long-term storage would restore, or {@link Long#MAX_VALUE} if
+     * checkpoints are not stored there.
      */
     default long rebuildFrame() {
         return Long.MAX_VALUE;
     }
 
-    /** Data in frames below this one should move elsewhere now, see {@link PartitionLog#reclaimBelow}; 0 if all may stay. */
+    /**
+     * Returns the frame below which data should be moved out of the log, or 0 if none needs to move. See
+     * {@link PartitionLog#reclaimBelow}.
+     */
     long reclaimBelow();
 
     /**
-     * The bytes of a frame, if they are in memory: offsets are those given to {@link StateMachine#apply}. Not retained
-     * for the caller; retain what must outlive this call. Null means: use {@link #executeWhenLoaded}.
+     * Returns a frame's bytes, or null if the frame must first be loaded with {@link #executeWhenLoaded}. Offsets match
+     * those passed to {@link StateMachine#apply}. The caller must retain the buffer to use it after the turn.
      */
     @Nullable
     ByteBuf frame(long frame);
 
     /**
-     * Starts reading frames into memory: {@code frame}, which is committed and not in memory, and those that follow it.
-     * Reads about {@code bytes} bytes in all, at most half of the read cache. Nobody is told when that is done.
+     * Prefetches about {@code bytes} bytes, at most half of the read cache, starting at {@code frame}. The frame must
+     * be committed and not in memory. There is no completion notification.
      */
     void prefetch(long frame, int bytes);
 
     /**
-     * Executes {@code command} again, in a turn of its own, when {@code frame} has been read into memory. If the frame
-     * cannot be read, the reply is lost.
+     * Re-executes {@code command} in a separate turn once {@code frame} is loaded. Calls {@link ReplyTo#lost} if the
+     * frame cannot be read.
      */
     void executeWhenLoaded(long frame, C command, ReplyTo<? super R> replyTo);
 
-    /** Executes {@code command} in a turn of its own, soon. */
+    /** Schedules {@code command} for execution in a separate turn. */
     void executeLater(C command, ReplyTo<? super R> replyTo);
 
     /**
-     * Executes {@code command}, which has no reply, after all commands that wait for rows now. Does nothing if none waits.
+     * Executes {@code command}, which has no reply, after all commands currently waiting for rows. Does nothing if no
+     * command is waiting.
      */
     void executeAfterDeferred(C command);
 }

@@ -3,7 +3,7 @@ package io.headrace.engine.partition;
 
 import io.netty.buffer.ByteBuf;
 
-/** See {@link LogRecord#of}. */
+/** A record with an already serialized body; see {@link LogRecord#of}. */
 record WrittenRecord(int type, ByteBuf body) implements LogRecord {
     @Override
     public int size() {

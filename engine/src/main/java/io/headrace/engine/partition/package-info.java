@@ -1,41 +1,39 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The kernel that every partition runs on: execute a command, write its records into a frame, append the frame to the
- * log, release the reply when the log has it. Everything here runs on the one event loop that owns the partition; it
- * must never block, lock or hand state to another thread.
+ * The partition runtime. It executes a command, writes the resulting records into a frame, appends the frame to the
+ * log, and releases the reply once the frame is committed. All code runs on the partition's event loop and must never
+ * block, lock or share state with another thread.
  *
- * <p><b>Frames.</b> A frame has up to a mebibyte of whole records, and is one entry of the log.
- * {@link io.headrace.engine.partition.Frame} has its layout and checksum. Frames are numbered from 1 without gaps for
- * the life of the partition. Each owner's first record opens its epoch.
+ * <p><b>Frames.</b> A frame is one log entry and holds up to 1 MiB of complete records.
+ * {@link io.headrace.engine.partition.Frame} defines the layout and checksum. Frames are numbered consecutively from 1
+ * for the lifetime of the partition. Each owner's first record marks the start of its epoch.
  *
- * <p><b>Batches.</b> A batch is what one command logged. Recovery applies it whole or not at all, and no output held at
- * one of its frames is released before its last frame is durable. If the log ends inside a batch, or another epoch
- * begins there, the batch is void for ever. An append larger than a frame is a batch of several records, so events are
- * atomic up to the limit of the protocol. Batches are marked on records, not on frames: so a large append needs no
- * format of its own.
+ * <p><b>Batches.</b> A batch consists of the records logged by one command. Recovery applies it atomically, and outputs
+ * held at any of its frames are not released until its last frame is durable. If the log ends or a new epoch begins
+ * within a batch, the batch is permanently discarded. An append larger than a frame becomes a batch of several records,
+ * so events are atomic up to the protocol's size limit. Batch boundaries are marked on records rather than frames, so
+ * large appends need no special format.
  *
- * <p><b>Confirmed replies.</b> A former owner that does not know it was replaced could say that a segment or a key is
- * missing, and a client would act on that for good. Such a reply waits until the log has taken a frame that had not
- * been sent when the command was executed ({@code Turn.replyConfirmed}). All replies that wait at the same time share
- * this frame. A single server has the lock of its data directory, so it has no former owner, and these replies cost
- * nothing ({@code PartitionOptions.soleOwner}).
+ * <p><b>Confirmed replies.</b> A stale owner could wrongly report a segment or key as missing, and a client could act
+ * on that irreversibly. Such a reply is held until the log accepts a frame sent after the command was executed
+ * ({@code Turn.replyConfirmed}). Concurrent replies share that frame. A standalone server locks its data directory and
+ * cannot have a stale owner, so confirmation has no overhead there ({@code PartitionOptions.soleOwner}).
  *
- * <p><b>Deferred commands.</b> A turn never waits. If a command misses rows, it ends with
- * {@link io.headrace.engine.state.NotInMemory} before it has changed anything; {@code RowLoader} fetches the rows,
- * together with those for other commands, and it is executed again. {@code FrameLoader} does the same for frames. If a
- * frame cannot be read back, the commands that need it fail, and the partition goes on. {@code RowBackPressure} defers
- * large changes while the local disk is behind with the rows.
+ * <p><b>Deferred commands.</b> A turn never blocks. A command that needs rows from disk aborts with
+ * {@link io.headrace.engine.state.NotInMemory} before changing any state. {@code RowLoader} loads the rows, batched
+ * with those of other commands, and the command is re-executed. {@code FrameLoader} does the same for frames. An
+ * unreadable frame fails only the commands that need it. {@code RowBackPressure} defers large changes while row writes
+ * to the local disk are backlogged.
  *
- * <p><b>Memory.</b> Frames are built in slabs of 4 MiB, which then serve as the cache of the tail. A buffer for each
- * frame would waste a mebibyte on a lone append, or need a second copy. Each partition has some slabs of its own. The
- * others are shared by a budget ({@link io.headrace.engine.partition.MemoryBudget}): they go to partitions that are
- * written or read, and beyond a fair share these give some back. So the data of a busy partition is still in memory
- * when it goes to long-term storage.
+ * <p><b>Memory.</b> Frames are built in 4 MiB slabs, which then serve as the tail cache. One buffer per frame would
+ * waste 1 MiB on a single append or require a second copy. Each partition has some reserved slabs. Active partitions
+ * borrow more from a shared {@link io.headrace.engine.partition.MemoryBudget} and return those above their fair share
+ * under contention. This keeps a busy partition's data in memory until it is written to long-term storage.
  *
- * <p><b>Checkpoints</b> are taken by {@code Checkpointer}, step by step. While none can be stored, and during replay,
- * changed rows are written to the database on the local disk all the same, which bounds the heap. If the disk does not
- * take them either, the partition stops, with the reason, before they fill the heap.
+ * <p><b>Checkpoints</b> are taken in stages by {@code Checkpointer}. To bound heap usage, changed rows are also written
+ * to the local database during replay and while checkpoints are failing. If those writes fail too, the partition stops
+ * and reports the cause before the rows fill the heap.
  */
 @NullMarked
 package io.headrace.engine.partition;

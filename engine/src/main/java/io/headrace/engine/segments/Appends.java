@@ -29,14 +29,14 @@ final class Appends {
             Turn<SegmentCommand, SegmentReply> turn) {
         UUID writer = command.writer();
         if (writer.getMostSignificantBits() == Segment.SERVER_KEPT) {
-            turn.reply(replyTo, new SegmentReply.BadArgument("writer id " + writer + " is reserved for the server"));
+            turn.reply(replyTo, new SegmentReply.BadArgument("writer ID " + writer + " is reserved for the server"));
             return;
         }
         if (!segment.sealed && !segment.takes(writer)) {
             turn.replyAfter(segment.changedIn, replyTo, new SegmentReply.Mirrored(segment.name));
             return;
         }
-        // Read first, since its row may not be in memory. Once the writer is bound, its number stays there.
+        // Read the event number first, since its row may not be loaded. Binding the writer pins it in memory.
         long last = segment.attribute(writer);
         String refusal = connections.bind(segment, writer, command.connection());
         if (refusal != null) {
@@ -52,7 +52,8 @@ final class Appends {
             ReplyTo<? super SegmentReply> replyTo,
             Turn<SegmentCommand, SegmentReply> turn) {
         UUID writer = command.writer();
-        // Memory has the number of every bound writer, and others are refused below: an append never waits for a row.
+        // Event numbers of bound writers are always in memory and unbound writers are rejected below, so an append
+        // never waits for a row.
         long previous = segment.attributes.inMemory(writer.getMostSignificantBits(), writer.getLeastSignificantBits());
         SegmentReply refusal = null;
         if (segment.sealed) {
@@ -62,14 +63,13 @@ final class Appends {
         } else if (command.expectedLength() >= 0 && command.expectedLength() != segment.length) {
             refusal = new SegmentReply.ConditionFailed(writer, command.eventNumber());
         } else if (command.eventCount() < 1) {
-            refusal = new SegmentReply.BadArgument("an append has at least one event, not " + command.eventCount());
+            refusal = new SegmentReply.BadArgument("eventCount must be at least 1, got " + command.eventCount());
         }
         if (refusal != null) {
             turn.replyAfter(segment.changedIn, replyTo, refusal);
             return;
         }
-        // The writer's next appends are on their way. If only this one failed, they would be taken, and acknowledge it
-        // too.
+        // The writer pipelines appends. If only this one failed, the next would succeed and implicitly acknowledge it.
         turn.mustSucceed();
         log(segment, writer, command.eventNumber(), command.eventCount(), command.data(), turn);
         loads.appended(segment, command.data().readableBytes(), command.eventCount(), turn);
@@ -89,8 +89,9 @@ final class Appends {
         long offset = command.offset();
         SegmentReply answer;
         if (offset < 0 || !command.data().isReadable()) {
-            answer = new SegmentReply.BadArgument(
-                    "an append at an offset needs one of at least 0, not " + offset + ", and at least one byte");
+            answer =
+                    new SegmentReply.BadArgument("append requires a non-negative offset and non-empty data, got offset "
+                            + offset + " and " + command.data().readableBytes() + " bytes");
         } else if (segment.attribute(writer) >= offset) {
             answer = SegmentReply.Ok.INSTANCE;
         } else if (segment.sealed) {
@@ -110,7 +111,7 @@ final class Appends {
         turn.replyAfter(segment.changedIn, replyTo, answer);
     }
 
-    /** Logs an append as one record or, if it is too large for that, as parts and a last record of one batch. */
+    /** Logs an append as one record or, if it is too large, as a batch of parts followed by a final record. */
     private static void log(
             Segment segment,
             UUID writer,

@@ -11,9 +11,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Volatile state of a segment at its present owner: bound writers, waiting reads and merges that may not be committed yet.
- */
+/** Volatile per-segment state on the current owner: bound writers, waiting reads and possibly uncommitted merges. */
 final class Attached {
     private static final Comparator<WaitingRead> BY_OFFSET = Comparator.comparingLong(
                     (WaitingRead read) -> read.command.offset())
@@ -22,20 +20,20 @@ final class Attached {
     final Map<UUID, Writer> writers = new HashMap<>(2);
     final TreeSet<WaitingRead> reads = new TreeSet<>(BY_OFFSET);
 
-    /** The connection that a transient segment lives with. */
+    /** The connection that owns the segment, if the segment is transient. */
     @Nullable
     Connection owner;
 
     /**
-     * Frame of the last merge into this segment: data from {@link #mergedFrom} on may stand in older frames, but
-     * belongs to this segment only once that frame is committed.
+     * Frame of the last merge into this segment. Data at or after {@link #mergedFrom} may be stored in older frames,
+     * but becomes visible in this segment only when this frame is committed.
      */
     long mergedIn;
 
-    /** Target offset of the first merge that was not known to be committed when {@link #mergedIn} was set. */
+    /** Target offset of the first merge that was still uncommitted when {@link #mergedIn} was set. */
     long mergedFrom;
 
-    /** Whether a writer, a waiting read or an owning connection is tied to the segment. */
+    /** Returns whether the segment has a bound writer, a waiting read or an owning connection. */
     boolean isInUse() {
         return !writers.isEmpty() || !reads.isEmpty() || owner != null;
     }

@@ -5,19 +5,19 @@ import java.util.Arrays;
 import java.util.Comparator;
 
 /**
- * A map from 16-byte ids to 64-bit values: one flat hash table (open addressing, linear probing) without an object per
- * entry. A slot whose value is {@link SegmentCommand#NO_VALUE} is free.
+ * Maps 16-byte IDs to 64-bit values, using a flat hash table (open addressing, linear probing) with no per-entry
+ * objects. A slot whose value is {@link SegmentCommand#NO_VALUE} is free.
  */
 final class AttributeTable {
     private static final int WIDTH = 3;
     private static final int SMALLEST = 2;
 
-    /** Receives one attribute. */
+    /** Callback invoked for each attribute. */
     interface Visitor {
         void visit(long idHigh, long idLow, long value);
     }
 
-    /** Per slot: high half of the id, low half, value. The number of slots is a power of two. */
+    /** Three longs per slot: high ID bits, low ID bits and value. The slot count is a power of two. */
     private long[] slots = emptySlots(SMALLEST);
 
     private int count;
@@ -26,7 +26,7 @@ final class AttributeTable {
         return count;
     }
 
-    /** The value, or {@link SegmentCommand#NO_VALUE}. */
+    /** Returns the value, or {@link SegmentCommand#NO_VALUE} if the attribute is not set. */
     long get(long idHigh, long idLow) {
         return slots[find(idHigh, idLow) + 2];
     }
@@ -53,7 +53,7 @@ final class AttributeTable {
         slots[at + 2] = value;
     }
 
-    /** Visits all attributes in ascending order of ids, so that equal states give equal snapshots. */
+    /** Visits all attributes in ascending ID order, so that equal states produce identical snapshots. */
     void forEach(Visitor visitor) {
         Integer[] used = new Integer[count];
         int next = 0;
@@ -68,7 +68,7 @@ final class AttributeTable {
         }
     }
 
-    /** Index in {@link #slots} of the id's slot, or of the free slot where it would go. */
+    /** Returns the index in {@link #slots} of the ID's slot, or of the free slot where it would be inserted. */
     private int find(long idHigh, long idLow) {
         int mask = capacity() - 1;
         int slot = hash(idHigh, idLow) & mask;
@@ -81,7 +81,7 @@ final class AttributeTable {
         }
     }
 
-    /** Frees a slot and moves later entries of its probe chain up, so that no chain is cut. */
+    /** Frees a slot and shifts later entries back to keep their probe chains intact. */
     private void removeAt(int slot) {
         int mask = capacity() - 1;
         int hole = slot;

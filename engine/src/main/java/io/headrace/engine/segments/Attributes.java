@@ -8,17 +8,18 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Attributes of one segment. Up to {@link #MAX_INLINE} are stored with the segment, and memory has all of them. Beyond that
- * each becomes a row of its own, for good, and memory has only those used lately.
+ * The attributes of one segment. Up to {@link #MAX_INLINE} are stored inline in the segment row and are all held in
+ * memory. Beyond that, the segment permanently switches to one row per attribute, and only recently used attributes are
+ * cached.
  *
- * <p>An append must find the number of its writer without waiting for a row, or the next append could overtake it. So the
- * attributes of writers that are bound to a connection always stay in memory.
+ * <p>Attributes of bound writers always stay in memory. If an append had to wait for the row with its writer's event
+ * number, the next append could overtake it.
  */
 final class Attributes {
-    /** Most attributes that are stored with the segment, not in rows of their own. */
+    /** Maximum number of attributes stored inline in the segment row. */
     static final int MAX_INLINE = 32;
 
-    /** Most attributes in memory when they are rows, beside those of bound writers. */
+    /** Maximum number of cached attribute rows, excluding those of bound writers. */
     static final int MAX_KEPT = 1024;
 
     private final Segment segment;
@@ -29,7 +30,7 @@ final class Attributes {
         this.segment = segment;
     }
 
-    /** Number of the map that has the attributes of a segment. */
+    /** Returns the ID of the map that stores a segment's attributes. */
     static long mapOf(long segment) {
         return Long.MIN_VALUE | segment;
     }
@@ -38,25 +39,25 @@ final class Attributes {
         return rows != null;
     }
 
-    /** How many are in memory, which is all of them unless they are rows. */
+    /** Returns the number of attributes in memory, which is the total if they are stored inline. */
     int inMemory() {
         return table == null ? 0 : table.count();
     }
 
-    /** Visits those in memory, in ascending order of ids. */
+    /** Visits the in-memory attributes in ascending ID order. */
     void forEach(AttributeTable.Visitor visitor) {
         if (table != null) {
             table.forEach(visitor);
         }
     }
 
-    /** The value in memory, without a look at the rows; {@link SegmentCommand#NO_VALUE} if there is none. */
+    /** Returns the cached value without reading rows, or {@link SegmentCommand#NO_VALUE} if none is cached. */
     long inMemory(long idHigh, long idLow) {
         return table == null ? SegmentCommand.NO_VALUE : table.get(idHigh, idLow);
     }
 
     /**
-     * The value, or {@link SegmentCommand#NO_VALUE}.
+     * Returns the value, or {@link SegmentCommand#NO_VALUE} if the attribute is not set.
      *
      * @throws io.headrace.engine.state.NotInMemory if the attribute's row is not in memory
      */
@@ -98,14 +99,14 @@ final class Attributes {
         }
     }
 
-    /** From now on the attributes are rows. Writes none of them. */
+    /** Switches to one row per attribute without writing any rows. */
     ByteMap becomeRows(LayeredState state) {
         ByteMap map = state.map(mapOf(segment.id));
         rows = map;
         return map;
     }
 
-    /** The segment ends: drops the rows of its attributes. */
+    /** Drops the attribute rows when the segment is removed. */
     void drop(LayeredState state) {
         if (rows != null) {
             state.drop(mapOf(segment.id));

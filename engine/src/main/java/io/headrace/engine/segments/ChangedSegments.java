@@ -6,17 +6,17 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Segments that are newer than their rows, in the order in which they became so. Their rows are written a few at a time, so
- * that no turn of the loop has to write all of them.
+ * Tracks dirty segments, which are newer than their rows, in the order they became dirty. Rows are written
+ * incrementally to keep each turn short.
  */
 public final class ChangedSegments {
-    /** Most rows that one turn writes. A checkpoint may begin when no more than this are left. */
+    /** Maximum number of rows written per turn. A checkpoint may start once at most this many remain. */
     private static final int ROWS_OF_TURN = 128;
 
-    /** A turn writes no further row after this many bytes. */
+    /** A turn stops writing rows after this many bytes. */
     private static final int BYTES_OF_TURN = 64 << 10;
 
-    /** Segments go on changing while rows are written. After this many passes a checkpoint begins, however many are left. */
+    /** Maximum number of passes before a checkpoint is forced, since segments keep changing while rows are written. */
     private static final int PASSES = 4;
 
     private final SegmentRows rows;
@@ -24,12 +24,18 @@ public final class ChangedSegments {
     private final Set<Segment> segments = new LinkedHashSet<>();
     private long last;
 
-    /** The pass before a checkpoint, from 1; 0 if none is under way. It ends with the change of number {@link #passEnd}. */
+    /**
+     * The current pre-checkpoint pass, starting at 1, or 0 if none is in progress. It ends at change {@link #passEnd}.
+     */
     private int pass;
 
     private long passEnd;
 
-    /** @param capacity how many segments that nothing needs stay in memory */
+    /**
+     * Creates an empty tracker.
+     *
+     * @param capacity the number of idle segments that stay in memory
+     */
     public ChangedSegments(SegmentRows rows, int capacity) {
         this.rows = rows;
         this.rowsOfTurn = Math.min(ROWS_OF_TURN, capacity);
@@ -42,7 +48,7 @@ public final class ChangedSegments {
         }
     }
 
-    /** A segment ends: there is nothing to be written of it. */
+    /** Stops tracking a segment without writing its rows. */
     void remove(Segment segment) {
         if (segment.changed != 0) {
             segment.changed = 0;
@@ -50,7 +56,7 @@ public final class ChangedSegments {
         }
     }
 
-    /** Brings the rows of one segment up to date; false if that is too much for one turn and only a part was written. */
+    /** Writes one segment's rows. Returns false if the per-turn limit allowed only a partial write. */
     boolean write(Segment segment) {
         if (segment.changed != 0) {
             rows.writePieces(segment, BYTES_OF_TURN);
@@ -63,7 +69,7 @@ public final class ChangedSegments {
         return true;
     }
 
-    /** Brings all rows up to date. */
+    /** Writes the rows of all dirty segments. */
     void writeAll() {
         segments.forEach(segment -> {
             segment.changed = 0;
@@ -72,16 +78,16 @@ public final class ChangedSegments {
         segments.clear();
     }
 
-    /** Number of the last change that made an object newer than its rows. */
+    /** Returns the sequence number of the last change that made a segment dirty. */
     public long last() {
         return last;
     }
 
     /**
-     * Brings rows up to date, as many as one turn may.
+     * Writes the rows of dirty segments, up to the per-turn limit.
      *
-     * @param until the {@linkplain #last number} of the last change that counts
-     * @return whether the rows have all changes up to that one
+     * @param until the {@linkplain #last sequence number} of the last change to write
+     * @return true if all changes up to {@code until} have been written
      */
     public boolean write(long until) {
         Iterator<Segment> oldest = segments.iterator();
@@ -103,8 +109,8 @@ public final class ChangedSegments {
     }
 
     /**
-     * Brings rows up to date before a checkpoint, as many as one turn may; true when the checkpoint can begin and write the
-     * rest.
+     * Writes rows ahead of a checkpoint, up to the per-turn limit. Returns true once the checkpoint can start and write
+     * the rest.
      */
     boolean writeMost() {
         if (pass == 0) {

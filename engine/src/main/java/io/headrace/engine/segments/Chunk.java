@@ -2,22 +2,22 @@
 package io.headrace.engine.segments;
 
 /**
- * A chunk in long-term storage. A complete chunk never changes: it is a row, of which this is a copy. A chunk that may
- * still grow is an object of {@link Chunks}, which alone changes it.
+ * A chunk in long-term storage. A complete chunk is immutable and stored as a row, and this object is a copy of that
+ * row. A growing chunk is held in memory and modified only by {@link Chunks}.
  */
 public final class Chunk {
-    /** A source of a join: the first {@code length} bytes of a chunk. */
+    /** A join source: the first {@code length} bytes of a chunk. */
     public record Source(long chunk, int length) {}
 
     public final long number;
 
-    /** Epoch of the owner that created it: a part of its name. */
+    /** Epoch of the owner that created the chunk. Part of the chunk name. */
     public final long epoch;
 
-    /** Recorded length. The storage may have more bytes, which do not count. */
+    /** Logged length in bytes. Any additional bytes in storage are ignored. */
     public int length;
 
-    /** Number of the segment whose data it has; 0 if it is complete, since nothing needs the number then. */
+    /** ID of the owning segment, or 0 if the chunk is complete and the ID is no longer needed. */
     public long segment;
 
     public Chunk(long number, long epoch, int length) {

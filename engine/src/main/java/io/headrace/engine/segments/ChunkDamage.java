@@ -2,10 +2,10 @@
 package io.headrace.engine.segments;
 
 /**
- * Bytes of a chunk that could not be read in two attempts because they are corrupt or missing.
+ * A range of a chunk that was corrupt or missing in two read attempts.
  *
- * @param from offset in the chunk
- * @param to exclusive
- * @param cause names the chunk and its fault
+ * @param from the start offset in the chunk
+ * @param to the end offset, exclusive
+ * @param cause a description of the error, including the chunk name
  */
 public record ChunkDamage(long chunk, int from, int to, String cause) {}

@@ -4,20 +4,20 @@ package io.headrace.engine.segments;
 import io.headrace.engine.segments.Chunk.Source;
 import java.util.List;
 
-/** Chunks of one segment that are being joined into a new one. Only {@link Chunks} changes it. */
+/** An in-progress join of a segment's chunks into a new chunk. Modified only by {@link Chunks}. */
 public final class ChunkJoin {
-    /** Number of the new chunk. */
+    /** Number of the target chunk. */
     public final long number;
 
-    /** Epoch of the owner that began the join: a part of the new chunk's name. */
+    /** Epoch of the owner that started the join. Part of the target chunk's name. */
     public final long epoch;
 
     public final List<Source> sources;
 
-    /** Number of the segment that the chunks belong to, which a merge changes; 0 if the segment has ended. */
+    /** ID of the owning segment, or 0 if the segment was removed. Updated when the segment is merged. */
     public long segment;
 
-    /** Frame of the record that began the join; 0 if this owner has restored the join from a checkpoint. */
+    /** Frame of the record that started the join, or 0 if the join was restored from a checkpoint. */
     public long begunIn;
 
     public ChunkJoin(long number, long epoch, long segment, List<Source> sources) {

@@ -16,12 +16,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores chunks as rows. Durable format, in maps beside those of {@link SegmentRows}; {@code var} is an unsigned {@link
- * Varint}:
+ * Stores chunk metadata as rows, in maps alongside those of {@link SegmentRows}. Durable format, where {@code var} is
+ * an unsigned {@link Varint}:
  *
  * <pre>
- * map 2^63 - 2    i64 number of a chunk that is complete -> u8 version | var epoch | var length
- * map 2^63 - 1    i64 number of a chunk that no segment has parts of any more, and that is to be deleted -> nothing
+ * map 2^63 - 2    i64 number of a complete chunk -> u8 version | var epoch | var length
+ * map 2^63 - 1    i64 number of an unreferenced chunk pending deletion -> empty
  * </pre>
  */
 public final class ChunkRows {
@@ -39,9 +39,9 @@ public final class ChunkRows {
     }
 
     /**
-     * Finds a complete chunk; null if there is none.
+     * Returns the complete chunk with the given number, or null if it does not exist.
      *
-     * @throws io.headrace.engine.state.NotInMemory if the row is not in memory; likewise all methods that read rows
+     * @throws io.headrace.engine.state.NotInMemory if the row is not in memory, as do all methods that read rows
      */
     @Nullable
     Chunk find(long number) {
@@ -52,20 +52,20 @@ public final class ChunkRows {
     private static Chunk read(long number, ByteBuf row) {
         int version = row.readUnsignedByte();
         if (version != VERSION) {
-            throw corrupt(number, "has version " + version + ", this program knows " + VERSION);
+            throw corrupt(number, "has unsupported version " + version + ", expected " + VERSION);
         }
         try {
             return new Chunk(number, Varint.read(row), Math.toIntExact(Varint.read(row)));
         } catch (IndexOutOfBoundsException | ArithmeticException e) {
-            throw corrupt(number, "cannot be used: " + e);
+            throw corrupt(number, "is corrupt: " + e);
         }
     }
 
     private static LogException corrupt(long number, String what) {
-        return new LogException(LogException.Kind.CORRUPT, "the row of chunk " + number + " " + what);
+        return new LogException(LogException.Kind.CORRUPT, "row for chunk " + number + " " + what);
     }
 
-    /** Makes sure that the rows of all these chunks are in memory. */
+    /** Throws {@code NotInMemory} unless the rows of all given chunks are in memory. */
     public void need(Collection<Long> numbers) {
         complete.need(numbers.stream().map(ChunkRows::key).toList(), Integer.MAX_VALUE);
     }
@@ -85,13 +85,13 @@ public final class ChunkRows {
         return unused.get(key(number)) != null;
     }
 
-    /** A chunk is not there any more. */
+    /** Removes the rows of a deleted chunk. */
     void remove(long number) {
         complete.remove(key(number));
         unused.remove(key(number));
     }
 
-    /** The first chunks that are to be deleted, in order of number, from number {@code from} on. */
+    /** Returns up to {@code limit} chunks pending deletion, in ascending order starting at number {@code from}. */
     public List<Chunk> unused(long from, int limit) {
         List<Long> numbers = new ArrayList<>();
         try (ByteScan scan = unused.scan(key(from))) {

@@ -14,17 +14,17 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Durable state about long-term storage: the storage's identity and the chunks in it. Chunks that may still grow and joins
- * under way are few and stay in memory. All other chunks are rows, which no record has to look at.
+ * Durable metadata about long-term storage: its identity and its chunks. The few growing chunks and in-progress joins
+ * stay in memory. All other chunks are stored as rows, which are never read while applying a record.
  *
- * <p>All pieces in a chunk belong to one segment: a chunk is written for one segment, and a merge moves all pieces. So a
- * chunk is unused as soon as its segment drops the last piece in it.
+ * <p>All pieces in a chunk belong to one segment, because a chunk is written for one segment and a merge moves all
+ * pieces. A chunk therefore becomes unused as soon as its segment drops the last piece in it.
  */
 public final class Chunks {
     private final SegmentsState state;
     private final ChunkRows rows;
 
-    /** Ordered by number, so that every owner goes through them in the same order; likewise the joins. */
+    /** Sorted by number, as are the joins, so that every owner iterates in the same order. */
     private final TreeMap<Long, Chunk> growing = new TreeMap<>();
 
     private final TreeMap<Long, ChunkJoin> joins = new TreeMap<>();
@@ -37,10 +37,10 @@ public final class Chunks {
     /** Volatile: the frame in which a chunk last became unused. */
     private long unusedIn;
 
-    /** Volatile: for the sources of joins that are not deleted yet, the frame in which the join ended. */
+    /** Volatile: maps each undeleted join source to the frame in which its join completed. */
     private final Map<Long, Long> joinedIn = new HashMap<>();
 
-    /** Volatile: whether there may be unused chunks that {@link ChunkDeletions} has not taken up. */
+    /** Volatile: whether there may be unused chunks that {@link ChunkDeletions} has not queued yet. */
     private boolean unnoticed = true;
 
     public Chunks(SegmentsState state, ChunkRows rows) {
@@ -48,22 +48,22 @@ public final class Chunks {
         this.rows = rows;
     }
 
-    /** Identity of the storage that the chunks are in; empty before the first one. */
+    /** Returns the identity of the storage that holds the chunks, or an empty string if none is recorded yet. */
     public String storage() {
         return storage;
     }
 
-    /** Random number in the names of all chunks of this partition, see {@link TierRecord.Storage}. */
+    /** Returns the random tag included in all of this partition's chunk names. See {@link TierRecord.Storage}. */
     public long tag() {
         return tag;
     }
 
-    /** Whether the chunk with this number is stored with checksums. */
+    /** Returns whether the given chunk is stored with checksums. */
     public boolean hasChecksums(long number) {
         return firstWithChecksums > 0 && number >= firstWithChecksums;
     }
 
-    /** Number of the first chunk with checksums; 0 until they are enabled. */
+    /** Returns the number of the first chunk with checksums, or 0 if checksums are not enabled yet. */
     long firstWithChecksums() {
         return firstWithChecksums;
     }
@@ -72,19 +72,19 @@ public final class Chunks {
         firstWithChecksums = firstChunk;
     }
 
-    /** A number above those of all chunks that exist or existed. */
+    /** Returns a chunk number higher than any recorded so far. */
     public long next() {
         return next;
     }
 
-    /** Number of all chunks: those that may grow, the targets of joins, complete ones, and those that are to be deleted. */
+    /** Returns the total chunk count, including growing chunks, join targets and chunks pending deletion. */
     public long count() {
         return count;
     }
 
     /**
-     * A chunk that segments may have pieces in; null if there is none. Throws {@code NotInMemory} if its row is not in
-     * memory.
+     * Returns a growing or complete chunk, or null if it does not exist. Throws {@code NotInMemory} if its row is not
+     * in memory.
      */
     @Nullable
     public Chunk find(long number) {
@@ -96,7 +96,7 @@ public final class Chunks {
         return rows;
     }
 
-    /** The chunk with this number if it may still grow, else null. */
+    /** Returns the growing chunk with the given number, or null if there is none. */
     @Nullable
     public Chunk growing(long number) {
         return growing.get(number);
@@ -106,7 +106,7 @@ public final class Chunks {
         return growing.values();
     }
 
-    /** The first chunk with a higher number that may grow; null if there is none. */
+    /** Returns the first growing chunk with a higher number, or null if there is none. */
     @Nullable
     public Chunk growingAfter(long number) {
         Map.Entry<Long, Chunk> after = growing.higherEntry(number);
@@ -114,8 +114,8 @@ public final class Chunks {
     }
 
     /**
-     * Whether a chunk of this number and epoch exists or is the target of a join. Throws {@code NotInMemory} if its row is
-     * not in memory.
+     * Returns whether a chunk with this number and epoch exists or is a join target. Throws {@code NotInMemory} if its
+     * row is not in memory.
      */
     public boolean knows(long number, long epoch) {
         ChunkJoin join = joins.get(number);
@@ -130,55 +130,55 @@ public final class Chunks {
         return joins.values();
     }
 
-    /** Whether a chunk is being joined into another one. */
+    /** Returns whether the chunk is a source of an in-progress join. */
     public boolean isJoining(long number) {
         return joins.values().stream().anyMatch(join -> join.has(number));
     }
 
-    /** Whether chunks of the segment with this number are being joined. */
+    /** Returns whether the segment has a join in progress. */
     boolean isJoiningOf(long segment) {
         return joins.values().stream().anyMatch(join -> join.segment == segment);
     }
 
-    /** Whether chunks may have become unused since the last call. */
+    /** Returns whether chunks may have become unused since the last call. */
     public boolean takeUnnoticed() {
         boolean taken = unnoticed;
         unnoticed = false;
         return taken;
     }
 
-    /** Has unused chunks looked for once more. */
+    /** Requests another scan for unused chunks. */
     public void unnoticed() {
         unnoticed = true;
     }
 
-    /** The frame in which a chunk became unused last; 0 if that was before this owner restored the state. */
+    /** Returns the frame in which a chunk last became unused, or 0 if none has since the restored checkpoint. */
     public long unusedIn() {
         return unusedIn;
     }
 
-    /** The frame in which a join replaced this chunk; 0 if none has since the restored checkpoint. */
+    /** Returns the frame in which a join replaced the chunk, or 0 if none has since the restored checkpoint. */
     public long joinedIn(long number) {
         return joinedIn.getOrDefault(number, 0L);
     }
 
-    /** The directory of this partition's chunks, with a trailing slash. */
+    /** Returns the partition's chunk directory, with a trailing slash. */
     public String directory(String partition) {
         return partition + "-" + String.format(Locale.ROOT, "%016x", tag) + "/";
     }
 
-    /** The name of a chunk within that directory. */
+    /** Returns a chunk's file name, relative to {@link #directory}. */
     public String fileName(long number, long epoch) {
         return number + "-" + epoch + (hasChecksums(number) ? ChunkName.CHECKSUM_SUFFIX : "");
     }
 
-    /** Tells the state how to apply the records about long-term storage. */
+    /** Registers the handlers for long-term storage records. */
     void addChanges() {
         state.add(TierRecord.Storage.class, (record, frame) -> setStorage(record.tag(), record.identity()));
         state.add(TierRecord.ChecksumsEnabled.class, (record, frame) -> enableChecksums(record.firstChunk()));
         state.add(TierRecord.Flushed.class, this::flushed);
         state.add(TierRecord.ChunkSealed.class, (record, frame) -> {
-            // One that is unused by now is complete already.
+            // A chunk that has become unused is already stored as complete.
             Chunk chunk = growing.remove(record.chunk());
             if (chunk != null) {
                 rows.put(chunk);
@@ -213,7 +213,7 @@ public final class Chunks {
         next = Math.max(next, number + 1);
     }
 
-    /** Restores from a snapshot the number of chunks and the lowest chunk number that is free. */
+    /** Restores the chunk count and the next free chunk number from a snapshot. */
     void restore(long chunks, long number) {
         count = chunks;
         next = Math.max(next, number);
@@ -233,7 +233,7 @@ public final class Chunks {
         unnoticed = true;
     }
 
-    /** Segments have dropped all parts of these chunks. */
+    /** Marks chunks that are no longer referenced by any segment for deletion. */
     public void unused(Set<Long> numbers, long frame) {
         for (long number : numbers) {
             if (!isJoining(number)) {
@@ -246,7 +246,7 @@ public final class Chunks {
         }
     }
 
-    /** A segment is merged into another one, and its chunks with it. */
+    /** Reassigns the chunks of a merged segment to the target segment. */
     void merged(Segment source, Segment target) {
         for (Chunk chunk : growing.values()) {
             if (chunk.segment == source.id) {
@@ -260,7 +260,7 @@ public final class Chunks {
         }
     }
 
-    /** A segment has ended, and has no chunks any more. */
+    /** Detaches a removed segment from its in-progress joins. */
     public void ended(Segment segment) {
         for (ChunkJoin join : joins.values()) {
             if (join.segment == segment.id) {
@@ -273,7 +273,7 @@ public final class Chunks {
         Segment segment = state.find(record.segment());
         Extents extents = segment == null ? null : segment.extents;
         if (segment == null || extents == null) {
-            throw corrupt(frame, "flushes the segment with id " + record.segment() + ", which has no data");
+            throw corrupt(frame, "flushes segment ID " + record.segment() + ", which has no data");
         }
         int from = extents.indexOf(record.from());
         int to = from;
@@ -286,7 +286,7 @@ public final class Chunks {
             throw corrupt(
                     frame,
                     "flushes bytes " + record.from() + " to " + record.to() + " of segment " + segment.name
-                            + ", which are no extents in the log");
+                            + ", which do not match its log extents");
         }
         for (int i = from; i < to; i++) {
             state.frameUnused(extents.frame(i));
@@ -308,7 +308,7 @@ public final class Chunks {
     private void joinEnded(TierRecord.JoinEnded record, long frame) {
         ChunkJoin join = joins.get(record.chunk());
         if (join == null) {
-            throw corrupt(frame, "ends a join into chunk " + record.chunk() + ", which was not begun");
+            throw corrupt(frame, "ends a join into chunk " + record.chunk() + " that was never started");
         }
         Segment segment = join.segment == 0 ? null : state.find(join.segment);
         Extents extents = segment == null ? null : segment.extents;
@@ -334,7 +334,7 @@ public final class Chunks {
         }
     }
 
-    /** Makes all pieces in the sources of a join refer to the new chunk. */
+    /** Remaps all pieces in the join's source chunks to the target chunk. */
     private static void move(Extents extents, long target, Map<Long, Integer> bases) {
         for (int i = 0; i < extents.count(); i++) {
             Integer base = extents.isInChunk(i) ? bases.get(extents.chunk(i)) : null;

@@ -14,18 +14,18 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ties between segments and client connections: bound writers, waiting reads and transient segments. Volatile: it starts
- * empty with each owner of the partition. Each tie is found from both ends, so that the end of a connection or of a segment
- * costs only as much as it has ties.
+ * Tracks the bindings between segments and client connections: bound writers, waiting reads and transient segments.
+ * This state is volatile and starts empty for each partition owner. Bindings are indexed in both directions, so the
+ * cost of removing a connection or segment is proportional to its number of bindings.
  */
 public final class Connections {
-    /** Reads of one connection that may wait at a time. */
+    /** Maximum number of waiting reads per connection. */
     public static final int MAX_WAITING_READS = 10_000;
 
-    /** Writers that one connection may have bound at a time. */
+    /** Maximum number of bound writers per connection. */
     static final int MAX_WRITERS = 100_000;
 
-    /** Heap that a writer or a waiting read takes, beside its segment, in bytes; measured. */
+    /** Measured heap usage of a writer or waiting read in bytes, excluding its segment. */
     static final int TIE_BYTES = 256;
 
     private final LongObjectMap<Connection> connections = new LongObjectHashMap<>();
@@ -33,14 +33,14 @@ public final class Connections {
     private long nextNumber;
     private int waitingReads;
 
-    /** Approximate heap taken by all ties, in bytes, with the segments that they keep in memory. */
+    /** Approximate heap usage of all bindings in bytes, including the segments they pin. */
     private long bytes;
 
     static final class Connection {
         final long id;
         final Set<Writer> writers = new HashSet<>();
 
-        /** Longest waiting first. */
+        /** Oldest first. */
         final Set<WaitingRead> reads = new LinkedHashSet<>();
 
         final Set<Segment> transients = new HashSet<>();
@@ -50,7 +50,7 @@ public final class Connections {
         }
     }
 
-    /** A writer of a segment, bound to a connection. */
+    /** A segment writer bound to a connection. */
     static final class Writer {
         final Segment segment;
         final UUID id;
@@ -85,7 +85,11 @@ public final class Connections {
         }
     }
 
-    /** @param maxBytes heap up to which writers may be bound and reads may wait */
+    /**
+     * Creates an empty registry.
+     *
+     * @param maxBytes the heap limit for bound writers and waiting reads
+     */
     public Connections(long maxBytes) {
         this.maxBytes = maxBytes;
     }
@@ -95,9 +99,9 @@ public final class Connections {
     }
 
     /**
-     * Binds a writer to a connection, whatever it was bound to before.
+     * Binds a writer to a connection, replacing any previous binding.
      *
-     * @return why not; null if it is bound
+     * @return the rejection reason, or null on success
      */
     @Nullable
     String bind(Segment segment, UUID writerId, long connectionId) {
@@ -108,7 +112,7 @@ public final class Connections {
             return null;
         }
         if (connection.writers.size() >= MAX_WRITERS) {
-            return "a connection has at most " + MAX_WRITERS + " writers";
+            return "connection has reached the limit of " + MAX_WRITERS + " writers";
         }
         if (writer == null) {
             if (isFull()) {
@@ -130,16 +134,16 @@ public final class Connections {
     }
 
     private String fullness() {
-        return "writers and waiting reads use " + bytes / 1024 + " KiB of heap, which is their limit;"
-                + " a larger heap allows more";
+        return "writers and waiting reads have reached their heap limit (" + bytes / 1024
+                + " KiB in use); increase the heap size";
     }
 
-    /** One more writer or read is about to be tied to a segment. */
+    /** Accounts for the memory of a new binding. Must be called before the binding is added. */
     private void tie(Attached attached) {
         bytes += TIE_BYTES + (attached.isInUse() ? 0 : HotSegments.SEGMENT_BYTES);
     }
 
-    /** A writer, a read or an owning connection has just been untied from a segment. */
+    /** Releases the memory accounted for a binding. Must be called after the binding is removed. */
     private void untie(Attached attached) {
         bytes -= TIE_BYTES + (attached.isInUse() ? 0 : HotSegments.SEGMENT_BYTES);
     }
@@ -150,13 +154,13 @@ public final class Connections {
         return writer != null && writer.connection.id == connectionId;
     }
 
-    /** Why nothing more may be tied to connections; null if it may. */
+    /** Returns the reason why new bindings are rejected, or null if there is capacity. */
     @Nullable
     String refusal() {
         return isFull() ? fullness() : null;
     }
 
-    /** Lets a transient segment live as long as the connection. */
+    /** Binds the lifetime of a transient segment to a connection. */
     void own(Segment segment, long connectionId) {
         Connection connection = connection(connectionId);
         Attached attached = Attached.of(segment);
@@ -166,8 +170,8 @@ public final class Connections {
     }
 
     /**
-     * Takes out the longest waiting read of a connection if it has {@link #MAX_WAITING_READS} of them, else null. To be
-     * called before another of its reads is parked.
+     * Removes and returns the connection's oldest waiting read if it has reached {@link #MAX_WAITING_READS}; otherwise
+     * returns null. Must be called before parking another read.
      */
     @Nullable
     WaitingRead takeSurplus(long connectionId) {
@@ -181,9 +185,9 @@ public final class Connections {
     }
 
     /**
-     * Lets a read wait.
+     * Parks a read until data is available.
      *
-     * @return why not; null if it waits
+     * @return the rejection reason, or null on success
      */
     @Nullable
     String park(Segment segment, Read command, ReplyTo<? super SegmentReply> replyTo) {
@@ -199,7 +203,7 @@ public final class Connections {
         return null;
     }
 
-    /** Takes a waiting read of the segment that starts below {@code limit}; null if there is none. */
+    /** Removes and returns a waiting read whose offset is below {@code limit}, or returns null if there is none. */
     @Nullable
     WaitingRead takeBelow(Segment segment, long limit) {
         Attached attached = segment.attached;
@@ -213,7 +217,7 @@ public final class Connections {
         return read;
     }
 
-    /** Takes all waiting reads of the segment, lowest offset first. */
+    /** Removes and returns all of the segment's waiting reads, lowest offset first. */
     List<WaitingRead> takeAll(Segment segment) {
         Attached attached = segment.attached;
         if (attached == null || attached.reads.isEmpty()) {
@@ -232,7 +236,7 @@ public final class Connections {
         waitingReads--;
     }
 
-    /** Cuts all ties of a segment that ends. To be called after its waiting reads were taken. */
+    /** Drops all bindings of a removed segment. The caller must remove its waiting reads first. */
     void detach(Segment segment) {
         Attached attached = segment.attached;
         if (attached != null) {
@@ -251,7 +255,7 @@ public final class Connections {
         }
     }
 
-    /** Cuts all ties of a connection that has ended: tells its waiting reads, and returns its transient segments. */
+    /** Drops all bindings of a closed connection, fails its waiting reads, and returns its transient segments. */
     public List<Segment> disconnect(long connectionId) {
         Connection connection = connections.remove(connectionId);
         if (connection == null) {
@@ -266,7 +270,7 @@ public final class Connections {
             Attached attached = Attached.of(read.segment);
             attached.reads.remove(read);
             untie(attached);
-            read.replyTo.lost("the connection has ended");
+            read.replyTo.lost("connection closed");
         }
         waitingReads -= connection.reads.size();
         List<Segment> transients = new ArrayList<>(connection.transients);
@@ -278,7 +282,7 @@ public final class Connections {
         return transients;
     }
 
-    /** Forgets everything and tells all waiting reads. */
+    /** Clears all bindings and fails all waiting reads. */
     public void lost(String reason) {
         for (Connection connection : connections.values()) {
             connection.reads.forEach(read -> read.replyTo.lost(reason));

@@ -12,13 +12,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The known damaged ranges of a partition: durable, and free of overlaps. Reads consult the table only after the storage has failed
- * them, so a restored chunk is readable at once, even if its range was skipped.
+ * Durable, non-overlapping set of a partition's known damaged ranges. Reads consult the table only after a storage read
+ * fails, so a restored chunk is readable immediately, even if its range was skipped.
  */
 public final class DamageTable {
     private static final Logger LOG = LoggerFactory.getLogger(DamageTable.class);
 
-    /** Bounds the snapshot. Further damage still fails reads, but is not listed. */
+    /** Bounds the snapshot size. Further damage still fails reads, but is not listed. */
     private static final int MAX_RANGES = 16_384;
 
     private record Key(long segment, long from) {}
@@ -29,7 +29,7 @@ public final class DamageTable {
     /** Cached result of {@link #all}; null after a change. */
     private @Nullable List<DamagedRange> listed;
 
-    /** All ranges, ordered by segment and offset. The list is immutable. */
+    /** Returns an immutable list of all ranges, ordered by segment and offset. */
     public List<DamagedRange> all() {
         if (listed == null) {
             listed = List.copyOf(ranges.values());
@@ -37,7 +37,7 @@ public final class DamageTable {
         return listed;
     }
 
-    /** Returns the range that contains an offset whose chunk is damaged, and logs the range if it is new. */
+    /** Returns the damaged range that contains the given segment offset, and logs the range if it is new. */
     public DamagedRange report(
             Segment segment, long offset, ChunkDamage damage, Turn<SegmentCommand, SegmentReply> turn) {
         Extents extents = Objects.requireNonNull(segment.extents);
@@ -80,7 +80,7 @@ public final class DamageTable {
         return !overlapping(segment, 0, Long.MAX_VALUE).isEmpty();
     }
 
-    /** Clears any damage between two offsets, which have been read successfully. */
+    /** Clears any damage recorded for a range that was read successfully. */
     public void verified(long segment, long from, long to, Turn<SegmentCommand, SegmentReply> turn) {
         if (!overlapping(segment, from, to).isEmpty()) {
             new TierRecord.DamageCleared(segment, from, to).logTo(turn);
@@ -106,7 +106,9 @@ public final class DamageTable {
         turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
     }
 
-    /** Adds a range in place of any that it overlaps. Called only to apply a record or restore a snapshot, like {@link #remove}. */
+    /**
+     * Adds a range, overwriting any overlap. Like {@link #remove}, called only to apply a record or restore a snapshot.
+     */
     void put(DamagedRange range) {
         remove(range.segmentId(), range.from(), range.to());
         ranges.put(new Key(range.segmentId(), range.from()), range);

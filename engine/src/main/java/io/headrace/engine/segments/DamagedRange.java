@@ -2,15 +2,15 @@
 package io.headrace.engine.segments;
 
 /**
- * Bytes of a segment that are corrupt or missing in long-term storage.
+ * A range of a segment that is corrupt or missing in long-term storage.
  *
- * @param segmentId number of the segment in its partition
- * @param segment qualified name of the segment
- * @param from offset of the first damaged byte
- * @param to offset after the last damaged byte
+ * @param segmentId the segment ID within its partition
+ * @param segment the qualified segment name
+ * @param from the start offset, inclusive
+ * @param to the end offset, exclusive
  * @param resumeOffset the first known event boundary at or after {@code to}
  * @param skipped whether an operator has allowed readers to continue at {@code resumeOffset}
- * @param cause names the chunk and its fault
+ * @param cause a description of the error, including the chunk name
  */
 public record DamagedRange(
         long segmentId, String segment, long from, long to, long resumeOffset, boolean skipped, String cause) {

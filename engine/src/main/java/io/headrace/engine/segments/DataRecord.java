@@ -7,10 +7,12 @@ import io.headrace.engine.partition.LogRecord;
 import io.netty.buffer.ByteBuf;
 
 /**
- * The records with the data of appends: nearly all that a {@code segments} partition logs. Durable format: each body starts
- * with {@code u8 version | i64 segment id}; what follows is written at each type, in order; numbers are big-endian, times
- * are milliseconds since the Unix epoch. A new layout of a type gets a new version and the old one stays readable. Type
- * numbers are shared with {@link SegmentRecord} and {@link io.headrace.engine.tables.TableRecord}, and never reused.
+ * Records that carry appended data. They make up most of a {@code segments} partition's log.
+ *
+ * <p>Durable format: each body starts with {@code u8 version | i64 segment ID}, followed by the fields documented on
+ * each type. Numbers are big-endian, and times are milliseconds since the Unix epoch. A layout change requires a new
+ * version, and old versions must remain readable. Type IDs are shared with {@link SegmentRecord} and
+ * {@link io.headrace.engine.tables.TableRecord} and are never reused.
  */
 sealed interface DataRecord extends LogRecord {
     int APPEND = 2;
@@ -21,7 +23,7 @@ sealed interface DataRecord extends LogRecord {
 
     long segment();
 
-    /** Writes what follows the header. */
+    /** Writes the fields after the header. */
     void writeRest(ByteBuf out);
 
     @Override
@@ -30,19 +32,19 @@ sealed interface DataRecord extends LogRecord {
         writeRest(out);
     }
 
-    /** Reads the header's version, which must be known. */
+    /** Reads and validates the version in the header. */
     static void readVersion(int type, ByteBuf body) {
         int version = body.readUnsignedByte();
         if (version != VERSION) {
             throw new LogException(
                     LogException.Kind.CORRUPT,
-                    "a record of type " + type + " has version " + version + ", this program knows " + VERSION);
+                    "record of type " + type + " has unsupported version " + version + ", expected " + VERSION);
         }
     }
 
     /**
-     * Data is appended and a writer's number set, or the last part of that: {@code i64 time | i64, i64 writer id | i64
-     * event number | i32 event count | data to the end of the record}.
+     * Appends data, or the last part of a split append, and sets the writer's event number: {@code i64 time | i64, i64
+     * writer ID | i64 event number | i32 event count | data to the end of the record}.
      */
     record Append(
             long segment, long time, long writerHigh, long writerLow, long eventNumber, int eventCount, ByteBuf data)
@@ -67,14 +69,16 @@ sealed interface DataRecord extends LogRecord {
             out.writeBytes(data, data.readerIndex(), data.readableBytes());
         }
 
-        /** The data of the result is {@code in} itself, at the data's start. */
+        /** Decodes a record without copying: its data is {@code in}, positioned at the first data byte. */
         static Append read(ByteBuf in) {
             return new Append(
                     in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readInt(), in);
         }
     }
 
-    /** A part of an append, which a later record of the same batch completes: {@code data to the end of the record}. */
+    /**
+     * One part of a split append, completed by a later record in the same batch: {@code data to the end of the record}.
+     */
     record AppendPart(long segment, ByteBuf data) implements DataRecord {
         static final int MAX_DATA = Frame.MAX_RECORD_BYTES - HEADER_BYTES;
 
@@ -93,7 +97,7 @@ sealed interface DataRecord extends LogRecord {
             out.writeBytes(data, data.readerIndex(), data.readableBytes());
         }
 
-        /** The data of the result is {@code in} itself, at the data's start. */
+        /** Decodes a record without copying: its data is {@code in}, positioned at the first data byte. */
         static AppendPart read(ByteBuf in) {
             return new AppendPart(in.readLong(), in);
         }

@@ -2,11 +2,11 @@
 package io.headrace.engine.segments;
 
 /**
- * The state that stream metadata requires of one segment.
+ * The expected state of a segment according to stream metadata.
  *
- * @param creation creates the segment: a {@code Create}, {@code CreateMirrored} or {@code CreateTable} command
- * @param startOffset where the stream was truncated; 0 if not in this segment
- * @param minLength the highest offset that the metadata refers to, which is an event boundary
+ * @param creation the {@code Create}, {@code CreateMirrored} or {@code CreateTable} command that creates the segment
+ * @param startOffset the stream's truncation offset in this segment, or 0 if none
+ * @param minLength the highest offset referenced by the metadata; always an event boundary
  */
 public record ExpectedSegment(SegmentCommand creation, Sealing sealing, long startOffset, long minLength) {
 
@@ -14,11 +14,11 @@ public record ExpectedSegment(SegmentCommand creation, Sealing sealing, long sta
     public enum Sealing {
         OPEN,
         SEALED,
-        /** A workflow in progress will seal it. */
+        /** Either state is valid, because an in-progress workflow will seal the segment. */
         EITHER
     }
 
-    /** The qualified name. */
+    /** Returns the qualified segment name. */
     public String name() {
         return creation.segment();
     }

@@ -6,23 +6,24 @@ import java.util.Arrays;
 import java.util.Set;
 
 /**
- * Where the data of one segment stands: a sorted list of pieces, each either an extent in the log (frame, position in the
- * frame) or a part of a chunk in long-term storage (number of the chunk, offset in it), in any mixture. A piece reaches to
- * the start of the next one, the last one to the end of the segment. 16 bytes per piece, in one array.
+ * A sorted list of the pieces that hold a segment's data. Each piece is either an extent in the log (frame and
+ * position) or a range of a chunk in long-term storage (chunk number and offset), and the two kinds may be interleaved.
+ * A piece ends where the next one starts; the last piece ends at the segment length. Uses 16 bytes per piece in a
+ * single array.
  *
- * <p>Pieces are numbered consecutively, and a piece's number gives its page in {@link PieceRows}. When pieces are replaced
- * by one, only the pieces on the shorter side get other numbers. So a change concerns a few pages at the beginning or at
- * the end, and the list knows which of the others are written already. Numbering begins at 0 whenever the list becomes long
- * enough for pages: so numbers depend only on the changes since then, not on who has read or written the list.
+ * <p>Pieces are numbered consecutively, and the number determines the piece's page in {@link PieceRows}. When several
+ * pieces are replaced by one, only the shorter side of the list is renumbered. A change therefore dirties a few leading
+ * or trailing pages, and the list tracks the range of clean pages. Numbering restarts at 0 whenever the list grows long
+ * enough to need pages, so numbers depend only on subsequent changes, not on when the list was loaded or stored.
  */
 public final class Extents {
-    /** Most bytes of a chunk, so that an offset in it fits. */
+    /** Maximum chunk size, limited by the bits available for a chunk offset. */
     public static final int MAX_CHUNK_BYTES = 1 << 30;
 
     private static final int POSITION_BITS = Integer.numberOfTrailingZeros(Frame.MAX_BYTES);
     private static final long POSITION_MASK = (1L << POSITION_BITS) - 1;
 
-    /** Marks the place of a piece as one in a chunk; below it stand 33 bits of the chunk's number and 30 of the offset. */
+    /** Flag for a location in a chunk. The remaining bits hold the chunk number (33 bits) and the offset (30 bits). */
     private static final long IN_CHUNK = Long.MIN_VALUE;
 
     private static final int OFFSET_BITS = Integer.numberOfTrailingZeros(MAX_CHUNK_BYTES);
@@ -31,22 +32,19 @@ public final class Extents {
 
     private static final int SMALLEST = 2;
 
-    /** Pieces of one page. */
+    /** Number of pieces per page. */
     static final int PAGE = 128;
 
-    /** Per piece: offset in the segment, then the place, packed. */
+    /** Two longs per piece: the segment offset and the packed location. */
     private long[] packed = new long[2 * SMALLEST];
 
     private int first;
     private int count;
 
-    /** Number of the first piece; the others follow. */
+    /** Sequence number of the first piece. */
     private long number;
 
-    /**
-     * Pages from this one up to {@link #cleanTo}, exclusive, are written and have not changed since; none if the two are
-     * equal.
-     */
+    /** Start of the range of clean pages, which ends at {@link #cleanTo} (exclusive) and may be empty. */
     private long cleanFrom;
 
     private long cleanTo;
@@ -55,7 +53,7 @@ public final class Extents {
         return count;
     }
 
-    /** Pieces that there is memory for. */
+    /** Returns the number of pieces that the backing array can hold. */
     public int capacity() {
         return packed.length / 2;
     }
@@ -72,32 +70,32 @@ public final class Extents {
         return place(index) < 0;
     }
 
-    /** Frame of an extent in the log. */
+    /** Returns the frame that contains a log extent. */
     public long frame(int index) {
         return place(index) >>> POSITION_BITS;
     }
 
-    /** Position in the frame of an extent in the log. */
+    /** Returns the position of a log extent within its frame. */
     public int position(int index) {
         return (int) (place(index) & POSITION_MASK);
     }
 
-    /** Number of the chunk that a piece in a chunk is a part of. */
+    /** Returns the chunk number of a piece stored in a chunk. */
     public long chunk(int index) {
         return (place(index) & ~IN_CHUNK) >>> OFFSET_BITS;
     }
 
-    /** Where in the chunk a piece in a chunk begins. */
+    /** Returns the start offset of a piece within its chunk. */
     public int chunkOffset(int index) {
         return (int) (place(index) & OFFSET_MASK);
     }
 
-    /** Offset right after the piece, in a segment of the given length. */
+    /** Returns the end offset (exclusive) of a piece, given the segment length. */
     public long end(int index, long segmentLength) {
         return index + 1 < count ? offset(index + 1) : segmentLength;
     }
 
-    /** Index of the piece that holds {@code offset}, which must be within the data. */
+    /** Returns the index of the piece that contains {@code offset}, which must be within the segment's data. */
     public int indexOf(long offset) {
         int low = 0;
         int high = count - 1;
@@ -112,12 +110,15 @@ public final class Extents {
         return low;
     }
 
-    /** Index of the first extent in the log; {@link #count()} if all is in chunks. Pieces in chunks are few. */
+    /**
+     * Returns the index of the first log extent, or {@link #count()} if there is none. Scans linearly, since few pieces
+     * are in chunks.
+     */
     public int firstInLog() {
         return firstInLog(0);
     }
 
-    /** The same from an index on. */
+    /** Returns the index of the first log extent at or after {@code from}, or {@link #count()} if there is none. */
     public int firstInLog(int from) {
         int index = from;
         while (index < count && isInChunk(index)) {
@@ -155,7 +156,7 @@ public final class Extents {
         }
     }
 
-    /** Adds all pieces of another segment, whose offset 0 becomes {@code base} here. */
+    /** Appends all pieces of another segment, shifting their offsets by {@code base}. */
     void addAll(Extents other, long base) {
         makeRoom(other.count);
         int at = 2 * (first + count);
@@ -167,10 +168,10 @@ public final class Extents {
     }
 
     /**
-     * Replaces the pieces from one index up to another, exclusive, by one piece in a chunk. If that continues the piece
-     * before, the two become one.
+     * Replaces the pieces in {@code [from, to)} with one piece in a chunk, coalescing it with the previous piece if
+     * they are contiguous.
      *
-     * @return false if it became one with the piece before
+     * @return false if the piece was coalesced
      */
     boolean replace(int from, int to, long chunk, int chunkOffset) {
         long offset = offset(from);
@@ -197,7 +198,7 @@ public final class Extents {
         return !joins;
     }
 
-    /** Whether there is a piece in a chunk. */
+    /** Returns whether any piece references the given chunk. */
     boolean hasChunk(long chunk) {
         for (int i = 0; i < count; i++) {
             if (isInChunk(i) && chunk(i) == chunk) {
@@ -207,7 +208,7 @@ public final class Extents {
         return false;
     }
 
-    /** Removes from {@code numbers} all chunks that this list still has pieces in. */
+    /** Removes from {@code numbers} all chunks that this list still references. */
     void removeChunks(Set<Long> numbers) {
         for (int i = 0; i < count && !numbers.isEmpty(); i++) {
             if (isInChunk(i)) {
@@ -216,7 +217,7 @@ public final class Extents {
         }
     }
 
-    /** Drops the pieces that end at or below {@code offset}; the one that holds it stays whole. */
+    /** Drops the pieces that end at or before {@code offset}. The piece containing the offset is kept intact. */
     public void dropBelow(long offset, long segmentLength, Dropped dropped) {
         while (count > 0 && end(0, segmentLength) <= offset) {
             if (isInChunk(0)) {
@@ -234,7 +235,7 @@ public final class Extents {
         shrink();
     }
 
-    /** Number of the first piece. */
+    /** Returns the sequence number of the first piece. */
     public long number() {
         return number;
     }
@@ -243,22 +244,22 @@ public final class Extents {
         return (number + index) / PAGE;
     }
 
-    /** The page of the first piece. */
+    /** Returns the page of the first piece. */
     long firstPage() {
         return page(0);
     }
 
-    /** The page of the last piece. No pieces are added to the pages before it. There must be a piece. */
+    /** Returns the page of the last piece. Earlier pages receive no new pieces. The list must not be empty. */
     long lastPage() {
         return page(count - 1);
     }
 
-    /** Index of the first piece that is in a page, or in one behind. */
+    /** Returns the index of the first piece in or after the given page. */
     int indexOfPage(long page) {
         return Math.toIntExact(Math.max(0, page * PAGE - number));
     }
 
-    /** A page before the last one that has to be written down; -1 if none has. */
+    /** Returns a dirty page other than the last page, or -1 if there is none. */
     long nextUnwritten() {
         long begin = firstPage();
         if (cleanFrom >= cleanTo || cleanTo < begin) {
@@ -271,7 +272,7 @@ public final class Extents {
         return cleanTo < lastPage() ? cleanTo : -1;
     }
 
-    /** The page that {@link #nextUnwritten} gave is written down. */
+    /** Marks the page returned by {@link #nextUnwritten} as clean. */
     public void written(long page) {
         if (page < cleanFrom) {
             cleanFrom = page;
@@ -280,20 +281,20 @@ public final class Extents {
         }
     }
 
-    /** Marks all pages as not written. */
+    /** Marks all pages as dirty. */
     void unwritten() {
         cleanFrom = 0;
         cleanTo = 0;
     }
 
-    /** The list was read from rows: takes over the number of its first piece. All pages before the last one are written. */
+    /** Sets the first piece number after loading from rows, and marks all pages but the last as clean. */
     void restored(long firstNumber) {
         number = firstNumber;
         cleanFrom = firstPage();
         cleanTo = lastPage();
     }
 
-    /** Is told of each piece that is dropped. */
+    /** Callback invoked for each dropped piece. */
     public interface Dropped {
         void inLog(long frame, long bytes);
 

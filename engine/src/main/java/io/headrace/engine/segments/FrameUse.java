@@ -2,13 +2,16 @@
 package io.headrace.engine.segments;
 
 /**
- * Counts the extents in each frame, to know which part of the log must stay readable. One sorted array has an entry per
- * frame that is in use. Frames come in ascending order, so adding is appending; entries that fall out of use in the middle
- * are swept when they make up half of the array. So the array grows with the frames in use, not with all frames since the
- * oldest.
+ * Counts the extents in each frame to determine which part of the log must be retained. A sorted array holds one entry
+ * per referenced frame. Frames arrive in ascending order, so new entries are appended. Unreferenced entries in the
+ * middle are swept once they make up half of the array, so its size is proportional to the number of referenced frames
+ * rather than to the log length.
  */
 final class FrameUse {
-    /** Bits of an entry that hold the count; a frame of one MiB cannot hold as many records. The others hold the frame. */
+    /**
+     * Low bits of an entry that hold the count, enough for all records of a 1 MiB frame. The high bits hold the frame
+     * number.
+     */
     private static final int COUNT_BITS = 20;
 
     private static final long COUNT_MASK = (1L << COUNT_BITS) - 1;
@@ -20,15 +23,15 @@ final class FrameUse {
     private int unused;
     private long extents;
 
-    /** Where the last search ended: extents that are dropped together lie in neighbouring frames. */
+    /** Index of the last search result. Extents that are dropped together tend to be in adjacent frames. */
     private int hint;
 
-    /** The oldest frame in use, or {@link Long#MAX_VALUE}. */
+    /** Returns the oldest referenced frame, or {@link Long#MAX_VALUE} if there is none. */
     long oldest() {
         return head == tail ? Long.MAX_VALUE : frameAt(head);
     }
 
-    /** Counts one more extent in {@code frame}, which must not be below any frame that was added before. */
+    /** Increments the extent count of {@code frame}, which must not precede any previously added frame. */
     void add(long frame) {
         extents++;
         if (tail > head && frameAt(tail - 1) == frame) {
@@ -39,7 +42,7 @@ final class FrameUse {
             return;
         }
         if (tail > head && frameAt(tail - 1) > frame) {
-            throw new IllegalStateException("frame " + frame + " after frame " + frameAt(tail - 1));
+            throw new IllegalStateException("frame " + frame + " added out of order after frame " + frameAt(tail - 1));
         }
         if (tail == entries.length) {
             makeRoom();
@@ -47,7 +50,7 @@ final class FrameUse {
         entries[tail++] = frame << COUNT_BITS | 1;
     }
 
-    /** Counts one extent less in {@code frame}. */
+    /** Decrements the extent count of {@code frame}. */
     void remove(long frame) {
         int at = find(frame);
         hint = at;
@@ -66,12 +69,12 @@ final class FrameUse {
         }
     }
 
-    /** Is told of each frame in use. */
+    /** Callback invoked for each referenced frame. */
     interface Visitor {
         void use(long frame, long extents);
     }
 
-    /** Frames in use, in ascending order. */
+    /** Visits the referenced frames in ascending order. */
     void forEach(Visitor visitor) {
         for (int at = head; at < tail; at++) {
             if ((entries[at] & COUNT_MASK) != 0) {
@@ -84,15 +87,15 @@ final class FrameUse {
         return tail - head - unused;
     }
 
-    /** How many extents there are in all frames together. */
+    /** Returns the total extent count across all frames. */
     long extents() {
         return extents;
     }
 
-    /** Restores the number of extents in a frame, which must be above all frames restored before. */
+    /** Restores a frame's extent count. Frames must be restored in ascending order. */
     void restore(long frame, long count) {
         if (count < 1 || count > COUNT_MASK || frame < 0 || frame >= 1L << (Long.SIZE - COUNT_BITS - 1)) {
-            throw new IllegalStateException("frame " + frame + " has " + count + " extents");
+            throw new IllegalStateException("invalid frame entry: frame " + frame + " with " + count + " extents");
         }
         add(frame);
         entries[tail - 1] += count - 1;
@@ -126,7 +129,7 @@ final class FrameUse {
         sweep(live > entries.length / 2 ? new long[Math.max(SMALLEST, entries.length + entries.length / 2)] : entries);
     }
 
-    /** Moves the entries that are in use to the start of {@code target}. */
+    /** Compacts the live entries to the start of {@code target}. */
     private void sweep(long[] target) {
         int to = 0;
         for (int from = head; from < tail; from++) {

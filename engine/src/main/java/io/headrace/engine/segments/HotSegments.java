@@ -8,12 +8,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments in memory: all that are in use, and as many others as there is room for. A segment that has changed is newer
- * than its rows; they are written before it is evicted, and before each checkpoint. No record and no answer depends on
- * which segments are in memory.
+ * Caches segments in memory: all segments in use, plus idle ones up to the capacity. Dirty segments are written to
+ * their rows before eviction and before each checkpoint. The cache contents never affect records or replies.
  */
 final class HotSegments {
-    /** Heap that a segment takes with a few pieces and attributes and its entries in the maps, in bytes; measured. */
+    /** Measured heap usage in bytes of a segment with a few pieces and attributes, including its map entries. */
     static final long SEGMENT_BYTES = 1024;
 
     private static final int NAME_BYTES = 64;
@@ -31,7 +30,7 @@ final class HotSegments {
     private @Nullable Segment newest;
     private long bytes;
 
-    /** @param capacity bytes beyond which segments that nothing needs are evicted; one stays in any case */
+    /** @param capacity the size in bytes above which idle segments are evicted; at least one segment is always kept */
     HotSegments(SegmentRows rows, Chunks chunks, long capacity) {
         this.chunks = chunks;
         this.capacity = capacity;
@@ -42,7 +41,7 @@ final class HotSegments {
         return (int) Math.max(1, Math.min(Integer.MAX_VALUE, bytes / SEGMENT_BYTES));
     }
 
-    /** How many segments of the usual size stay although nothing needs them. */
+    /** Returns the number of typically sized idle segments that fit in the cache. */
     int capacity() {
         return count(capacity);
     }
@@ -75,7 +74,7 @@ final class HotSegments {
         weigh(segment);
     }
 
-    /** A segment may have become larger or smaller. */
+    /** Recalculates a segment's estimated heap usage. */
     private void weigh(Segment segment) {
         Extents extents = segment.extents;
         long weight = SEGMENT_BYTES
@@ -87,13 +86,13 @@ final class HotSegments {
         segment.weight = weight;
     }
 
-    /** A segment becomes newer than its rows. */
+    /** Marks a segment as newer than its rows. */
     void change(Segment segment) {
         weigh(segment);
         changed.add(segment);
     }
 
-    /** A segment ends, or is evicted. */
+    /** Removes a deleted, merged or evicted segment. */
     void remove(Segment segment) {
         changed.remove(segment);
         byName.remove(segment.name);
@@ -103,16 +102,17 @@ final class HotSegments {
         segment.weight = 0;
     }
 
-    /** Segments that are newer than their rows. */
+    /** Returns the segments that are newer than their rows. */
     ChangedSegments changed() {
         return changed;
     }
 
     /**
-     * Evicts the longest unused segments that nothing needs, as long as there are too many. Called between batches only.
+     * Evicts the least recently used unpinned segments while the cache is over capacity. Called only between batches.
      *
-     * @param maxSegments most segments to consider, since all may be needed
-     * @param committedFrame segments that a later frame has changed stay: replies about them must wait for that frame
+     * @param maxSegments the maximum number of segments to examine, since all may be pinned
+     * @param committedFrame the last committed frame; segments changed in a later frame are kept, because their replies
+     *     must wait for that frame
      */
     void trim(int maxSegments, long committedFrame) {
         for (int left = maxSegments; left > 0 && bytes > capacity && byId.size() > 1; left--) {
@@ -137,7 +137,7 @@ final class HotSegments {
                 || segment.recent != null
                 || segment.holds > 0
                 || (segment.attached != null && segment.attached.isInUse())
-                // The end of a join is logged without a command that names the segment.
+                // A join completes without a command that would load the segment.
                 || chunks.isJoiningOf(segment.id);
     }
 

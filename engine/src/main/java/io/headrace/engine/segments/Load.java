@@ -2,17 +2,16 @@
 package io.headrace.engine.segments;
 
 /**
- * Write load of a segment: mean rates since it was first measured, in which older writes count less, one for each window of
- * {@link LoadOptions}.
+ * The write load of a segment, as one exponentially weighted moving average per {@link LoadOptions} window.
  *
- * @param scaleType unit of the rates, as the segment's policy has it: 1 KB/s (of 1,024 bytes), 2 events/s
- * @param shortRate over the shortest window
- * @param mediumRate over the second one
- * @param longRate over the third one
- * @param longestRate over the longest window
- * @param ageMillis how long the segment has been measured
- * @param atMillis when the rates were taken
- * @param silent the segment was idle for so long that no further report follows until it is written to again
+ * @param scaleType the rate unit from the scaling policy: 1 for KiB/s, 2 for events/s
+ * @param shortRate the average over the short window
+ * @param mediumRate the average over the medium window
+ * @param longRate the average over the long window
+ * @param longestRate the average over the longest window
+ * @param ageMillis the time since measurement started
+ * @param atMillis the time at which the rates were sampled
+ * @param silent whether the segment is idle, in which case no further report is sent until the next write
  */
 public record Load(
         int scaleType,
@@ -24,7 +23,7 @@ public record Load(
         long atMillis,
         boolean silent) {
 
-    /** Nothing was written for {@code ageMillis}. */
+    /** Creates the load of a segment that has been idle for {@code ageMillis}. */
     public static Load silence(int scaleType, long ageMillis, long atMillis) {
         return new Load(scaleType, 0, 0, 0, 0, ageMillis, atMillis, true);
     }

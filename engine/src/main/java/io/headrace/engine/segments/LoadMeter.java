@@ -2,12 +2,12 @@
 package io.headrace.engine.segments;
 
 /**
- * Measures the load of one segment. Counting costs one addition; the means are updated when a tick has passed and something
- * is counted or asked.
+ * Measures the load of one segment. Recording a write costs one addition; the averages are updated lazily, on the first
+ * access after a tick has elapsed.
  *
- * <p>Each mean is {@code sum / weight}: the sum of the ticks' rates, one tick weighing {@code e^(tick/window)} times as
- * much as the one before, over the sum of the same weights without the rates. So a constant rate is its own mean from the
- * first tick on, and the time before the first tick does not count as silence.
+ * <p>Each average is {@code sum / weight}: the weighted sum of the per-tick rates divided by the sum of the weights,
+ * where each tick weighs {@code e^(tick/window)} times as much as the previous one. A constant rate is therefore
+ * reported exactly from the first tick, and the time before the first tick is not treated as idle.
  */
 final class LoadMeter {
     private static final int KBYTES = 1;
@@ -15,7 +15,7 @@ final class LoadMeter {
 
     private static final int WINDOWS = 4;
 
-    /** Number and name of the segment, which need not be in memory. */
+    /** Segment ID and name. The segment object itself may be evicted. */
     final long segment;
 
     final String name;
@@ -23,23 +23,23 @@ final class LoadMeter {
     private final LoadOptions options;
     private final long startMillis;
 
-    /** Up to when {@link #sums} are complete: a whole number of ticks after the start. */
+    /** End of the last tick included in {@link #sums}; always a whole number of ticks after the start. */
     private long tickedMillis;
 
-    /** Bytes or events since then. */
+    /** Bytes or events recorded since the last tick. */
     private double pending;
 
     private long usedMillis;
     private long nextReportMillis;
 
-    /** Place in the list of all meters; kept by {@link LoadMeters}. */
+    /** Index in the meter list, maintained by {@link LoadMeters}. */
     int index;
 
     private final double[] sums = new double[WINDOWS];
 
     /**
-     * @param startMillis nothing was written to the segment between this time and {@code nowMillis}, except for what is
-     *     going to be counted
+     * @param startMillis the measurement start; the caller must record any writes between this time and
+     *     {@code nowMillis}
      */
     LoadMeter(Segment segment, LoadOptions options, long startMillis, long nowMillis) {
         this.segment = segment.id;
@@ -52,12 +52,12 @@ final class LoadMeter {
         this.nextReportMillis = startMillis + options.reportMillis();
     }
 
-    /** Whether it counts in the unit of the segment's policy. */
+    /** Returns whether this meter uses the unit of the segment's scaling policy. */
     boolean fits(Segment changed) {
         return scaleType == changed.scaleType;
     }
 
-    /** Counts what was written now. */
+    /** Records a write at the current time. */
     void add(long bytes, long events, long nowMillis) {
         if (nowMillis - tickedMillis >= options.tickMillis()) {
             tick(nowMillis);
@@ -66,10 +66,7 @@ final class LoadMeter {
         usedMillis = nowMillis;
     }
 
-    /**
-     * Counts data that has just been merged into the segment, as if it had been written evenly from {@code fromMillis} to
-     * now.
-     */
+    /** Records merged data as if it had been written at a constant rate since {@code fromMillis}. */
     void addSpread(long bytes, long events, long fromMillis, long nowMillis) {
         add(0, 0, nowMillis);
         double amount = scaleType == KBYTES ? bytes : events;
@@ -86,7 +83,7 @@ final class LoadMeter {
         }
     }
 
-    /** Closes the ticks that have passed: the first of them has all that is pending, the others nothing. */
+    /** Folds the elapsed ticks into the averages, attributing all pending writes to the first of them. */
     private void tick(long nowMillis) {
         long tick = options.tickMillis();
         long ticks = (nowMillis - tickedMillis) / tick;
@@ -103,7 +100,7 @@ final class LoadMeter {
         tickedMillis += ticks * tick;
     }
 
-    /** Share of the last {@code millis} in the weight of all time. */
+    /** Returns the fraction of the total weight that the last {@code millis} contribute. */
     private double weight(long millis, int window) {
         return -Math.expm1(-(double) millis / windowMillis(window));
     }
@@ -117,12 +114,12 @@ final class LoadMeter {
         };
     }
 
-    /** Whether nothing was counted for so long that the segment is silent. */
+    /** Returns whether the idle timeout has elapsed since the last write. */
     boolean isIdle(long nowMillis) {
         return nowMillis - usedMillis >= options.idleMillis();
     }
 
-    /** Whether it is time for a report; if so, the next one is not due for a while. */
+    /** Returns whether a report is due and, if so, schedules the next one. */
     boolean takeReport(long nowMillis) {
         if (nowMillis < nextReportMillis) {
             return false;

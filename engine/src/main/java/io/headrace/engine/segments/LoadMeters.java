@@ -8,28 +8,28 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Measures the load of the segments that have a scaling policy, and reports it. Volatile: measuring begins anew with each
- * owner of the partition. Only segments that were written to lately have a meter.
+ * Measures and reports the load of segments that have a scaling policy. Measurements are volatile and restart when the
+ * partition owner changes. Only recently written segments have a meter.
  */
 final class LoadMeters {
     private static final int KBYTES = 1;
     private static final int EVENTS = 2;
 
-    /** Most meters that one tick of the partition looks at, to bound the time that this takes. */
+    /** Maximum number of meters checked per partition tick, which bounds the tick duration. */
     private static final int SWEEP = 256;
 
     private final LoadOptions options;
     private final LoadReports reports;
     private final LongObjectMap<LoadMeter> bySegment = new LongObjectHashMap<>();
 
-    /** The same meters in no order, and the next one to be looked at. */
+    /** All meters in arbitrary order, and the index of the next one to check. */
     private final List<LoadMeter> all = new ArrayList<>();
 
     private int next;
 
     /**
-     * Segments with lower numbers existed before this owner began. Those not written to within {@code idleMillis} are
-     * silent, and their silence may never have been reported.
+     * Segments with lower IDs were inherited from a previous owner. Those without a write within {@code idleMillis} are
+     * idle, but may never have been reported as such.
      */
     private long firstOwn;
 
@@ -50,12 +50,14 @@ final class LoadMeters {
         firstOwn = state.nextId();
     }
 
-    /** Whether a segment has a policy that depends on its load. */
+    /** Returns whether the segment has a load-based scaling policy. */
     static boolean isMeasured(Segment segment) {
         return segment.scaleType == KBYTES || segment.scaleType == EVENTS;
     }
 
-    /** A segment is new or has a new policy. It is measured from here on, so that its silence is reported, too. */
+    /**
+     * Starts measuring after segment creation or a policy change, so that a segment without writes is reported as idle.
+     */
     void policySet(Segment segment, long nowMillis) {
         LoadMeter meter = bySegment.get(segment.id);
         if (meter != null && !meter.fits(segment)) {
@@ -67,7 +69,7 @@ final class LoadMeters {
         }
     }
 
-    /** Nothing will be written to a segment any more. */
+    /** Stops measuring a segment. */
     void ended(Segment segment) {
         ended(segment.id);
     }
@@ -97,9 +99,9 @@ final class LoadMeters {
     }
 
     /**
-     * A whole segment becomes part of another. Its data counts as written evenly over its life.
+     * Records a merge as if the data had been written evenly over the source's lifetime.
      *
-     * @param source as it was before; the whole of a transient segment is one event
+     * @param source the source segment before the merge; a transient segment counts as one event
      */
     void merged(Segment target, Segment source, Turn<SegmentCommand, SegmentReply> turn) {
         ended(source);
@@ -109,7 +111,7 @@ final class LoadMeters {
         long now = turn.now();
         LoadMeter meter = bySegment.get(target.id);
         if (meter == null) {
-            // Nothing was written to the target since this owner began, or it would have a meter.
+            // The target has had no writes under this owner; otherwise it would have a meter.
             long known = Math.max(ownedSinceMillis, target.createdMillis);
             meter = add(target, Math.min(now, Math.max(known, source.createdMillis)), now);
         }
@@ -117,7 +119,7 @@ final class LoadMeters {
         meter.addSpread(source.length, events, source.createdMillis, now);
     }
 
-    /** Reports the load of a merge target, if a report is due. Called when all merges are counted. */
+    /** Reports the load of a merge target if a report is due. Called after all merges have been recorded. */
     void mergesDone(Segment target, Turn<SegmentCommand, SegmentReply> turn) {
         LoadMeter meter = bySegment.get(target.id);
         if (meter != null) {
@@ -144,7 +146,7 @@ final class LoadMeters {
     }
 
     /**
-     * Reports segments that have fallen silent. Returns true once, when all segments are to be given to
+     * Reports segments that have become idle. Returns true exactly once, when the caller must pass all segments to
      * {@link #reportIfInherited}.
      */
     boolean tick(Turn<SegmentCommand, SegmentReply> turn) {

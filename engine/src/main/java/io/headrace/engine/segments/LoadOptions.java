@@ -2,15 +2,15 @@
 package io.headrace.engine.segments;
 
 /**
- * How the load of segments is measured; all times in milliseconds.
+ * Options for measuring segment load. All times are in milliseconds.
  *
- * @param tickMillis what is written within one tick counts as spread over it: the resolution of all rates
- * @param shortMillis window of the rate that follows a burst
- * @param mediumMillis second window
- * @param longMillis third window
- * @param longestMillis window of the rate that shows a lasting low load
- * @param reportMillis the least time between two reports of one segment
- * @param idleMillis a segment that was not written to for this long is reported as silent and no longer measured
+ * @param tickMillis the resolution of all rates; writes are averaged over one tick
+ * @param shortMillis the shortest averaging window, which detects bursts
+ * @param mediumMillis the medium averaging window
+ * @param longMillis the long averaging window
+ * @param longestMillis the longest averaging window, which detects sustained low load
+ * @param reportMillis the minimum interval between reports for one segment
+ * @param idleMillis the time without writes after which a segment is reported as idle and no longer measured
  */
 public record LoadOptions(
         long tickMillis,
@@ -21,28 +21,32 @@ public record LoadOptions(
         long reportMillis,
         long idleMillis) {
 
-    /** The fastest pace: a tick is then a few milliseconds. */
+    /** Maximum speed-up factor, at which a tick lasts a few milliseconds. */
     public static final int MAX_PACE = 600;
 
     public static final LoadOptions DEFAULT = atPace(1);
 
     public LoadOptions {
         if (tickMillis < 1 || shortMillis < tickMillis || mediumMillis < shortMillis) {
-            throw new IllegalArgumentException("a tick is at least 1 ms, and windows grow from at least one tick");
+            throw new IllegalArgumentException("expected 1 <= tickMillis <= shortMillis <= mediumMillis, got "
+                    + tickMillis + ", " + shortMillis + ", " + mediumMillis);
         }
         if (longMillis < mediumMillis || longestMillis < longMillis || reportMillis < 1 || idleMillis < reportMillis) {
-            throw new IllegalArgumentException("windows grow, and silence is longer than the time between reports");
+            throw new IllegalArgumentException(
+                    "expected mediumMillis <= longMillis <= longestMillis and 1 <= reportMillis <= idleMillis,"
+                            + " got " + mediumMillis + ", " + longMillis + ", " + longestMillis + " and " + reportMillis
+                            + ", " + idleMillis);
         }
     }
 
     /**
-     * The usual times, all of them divided by {@code pace}.
+     * Returns the default options with all times divided by {@code pace}.
      *
-     * @param pace 1 to {@link #MAX_PACE}
+     * @param pace the speed-up factor, between 1 and {@link #MAX_PACE}
      */
     public static LoadOptions atPace(int pace) {
         if (pace < 1 || pace > MAX_PACE) {
-            throw new IllegalArgumentException("the pace is " + pace + ", must be 1 to " + MAX_PACE);
+            throw new IllegalArgumentException("pace must be between 1 and " + MAX_PACE + ", got " + pace);
         }
         long minute = 60_000 / pace;
         return new LoadOptions(5_000 / pace, 2 * minute, 5 * minute, 10 * minute, 20 * minute, 2 * minute, 20 * minute);

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-/** Receives the loads of segments with a scaling policy. */
+/** Receives load reports for segments with a scaling policy. */
 @FunctionalInterface
 public interface LoadReports {
 
@@ -9,11 +9,11 @@ public interface LoadReports {
     LoadReports NONE = (segment, load) -> {};
 
     /**
-     * Reports the load of a segment. Called on the partition's loop when the appends that caused the report are committed.
-     * Must not execute anything before it returns. A report may be lost: another one follows unless it is
-     * {@linkplain Load#silent silent}.
+     * Reports the load of a segment. Called on the partition's event loop once the appends that triggered the report
+     * are committed. Must not execute commands synchronously. Delivery is best effort: another report follows unless
+     * the segment is {@linkplain Load#silent idle}.
      *
-     * @param segment qualified name
+     * @param segment the qualified segment name
      */
     void report(String segment, Load load);
 }

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Moves whole segments to the end of others: their extents change hands, no byte is copied. */
+/** Merges one segment onto the end of another by transferring its extents, without copying data. */
 final class Merges {
     private final SegmentsState state;
     private final Connections connections;
@@ -30,7 +30,10 @@ final class Merges {
         this.tiering = tiering;
     }
 
-    /** Makes sure that a command will not miss any rows, for a caller that logs something before it executes the command. */
+    /**
+     * Throws {@code NotInMemory} unless all rows for a command are loaded. Used by callers that log a record before
+     * executing the command.
+     */
     void need(SegmentCommand command) {
         List<String> names = new ArrayList<>();
         names.add(command.segment());
@@ -147,7 +150,7 @@ final class Merges {
 
     private static @Nullable SegmentReply refusal(Segment target, Segment source) {
         if (target == source) {
-            return new SegmentReply.BadArgument("a segment cannot be merged into itself");
+            return new SegmentReply.BadArgument("segment " + target.name + " cannot be merged into itself");
         }
         if (target.sealed) {
             return new SegmentReply.Sealed(target.name);
@@ -167,7 +170,7 @@ final class Merges {
         for (AttributeCondition condition : conditions) {
             if (condition.updateType() < 0 || condition.updateType() > 4) {
                 return new SegmentReply.BadArgument(
-                        "unknown type of attribute update: " + condition.updateType() + "; known are 0 to 4");
+                        "attribute update type must be between 0 and 4, got " + condition.updateType());
             }
             if (condition.attribute().getMostSignificantBits() == Segment.SERVER_KEPT) {
                 return new SegmentReply.BadArgument(
@@ -177,7 +180,7 @@ final class Merges {
         return null;
     }
 
-    /** New values of the target's attributes, or null if a condition does not hold. Later updates see earlier ones. */
+    /** Returns the target's new attribute values, or null if a condition fails. Later updates see earlier ones. */
     private static @Nullable Map<UUID, Long> evaluate(Segment target, List<AttributeCondition> conditions) {
         if (conditions.isEmpty()) {
             return Map.of();

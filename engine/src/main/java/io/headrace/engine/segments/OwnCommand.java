@@ -6,41 +6,40 @@ import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.tier.Completions;
 import java.util.function.Consumer;
 
-/** Commands of the partition to itself. Whatever cannot be done in one turn goes on with one of these. */
+/** Internal commands that a partition submits to itself to continue work that spans several turns. */
 public sealed interface OwnCommand extends SegmentCommand.Own {
-    /** Long-term storage has answered: {@link Completions} has the answers. */
+    /** Processes the storage responses queued in {@link Completions}. */
     record StorageAnswered() implements OwnCommand {}
 
-    /** A frame that data is to be moved from is in memory now. */
+    /** Signals that a frame needed for a flush has been loaded. */
     record FrameLoaded(long frame) implements OwnCommand {}
 
     /**
-     * Repeats {@link SegmentCommand.Disconnected} when the commands have been executed that were deferred at the time. They
-     * may have tied something to the connection again.
+     * Repeats {@link SegmentCommand.Disconnected} after the commands deferred at that time have run, since they may
+     * have created new bindings for the connection.
      */
     record Forget(long connection) implements OwnCommand {}
 
-    /** Brings a segment into memory. */
+    /** Loads a segment into memory. */
     record LoadSegment(long number) implements OwnCommand {}
 
     /**
-     * Goes through marked segments, one after the other, and takes up what nobody looks after yet, such as what former
-     * owners have left.
+     * Scans marked segments one at a time and resumes untracked work, such as work left by previous owners.
      *
-     * @param from lowest number of the segments that have not been looked at
-     * @param marks of which a segment must have at least one
-     * @param changes number of the last change that must be in the rows before the review goes on, see
+     * @param from the lowest segment ID not yet scanned
+     * @param marks the marks to match; a segment must have at least one
+     * @param changes the sequence number of the last change to write to rows before scanning; see
      *     {@link ChangedSegments}
      */
     record Review(long from, int marks, long changes) implements OwnCommand {}
 
     /**
-     * A task on long-term storage that may need rows which are not in memory. It must find that out before it has done
-     * anything, since it is then executed again.
+     * A tiering task that may need rows that are not in memory. The task must access them before causing any side
+     * effects, because it is re-executed after they are loaded.
      */
     record StorageTask(Consumer<Turn<SegmentCommand, SegmentReply>> task) implements OwnCommand {
         /**
-         * Does some work in a turn of its own. {@code refused} is run if it is not done, because too much waits for rows.
+         * Schedules a task in a separate turn. Runs {@code refused} instead if too many commands are waiting for rows.
          */
         public static void begin(
                 Turn<SegmentCommand, SegmentReply> turn,

@@ -10,58 +10,58 @@ import io.netty.buffer.ByteBufAllocator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a segment from both places that its data may be in: frames of the log and chunks in long-term storage. What it
- * returns is in memory already, or says what must be loaded first.
+ * Reads segment data from log frames and from chunks in long-term storage. A read returns either in-memory data or the
+ * location that must be loaded first.
  */
 final class PieceReader {
-    /** What a read has come to. */
+    /** The result of a read. */
     sealed interface Result {}
 
     /**
-     * Data, which may refer to the memory of frames and blocks.
+     * Data that may share memory with frames and blocks.
      *
-     * @param bytes at least one; the caller releases them
-     * @param gate frame that must be committed before anybody may see them
+     * @param bytes a non-empty buffer, which the caller must release
+     * @param gate the frame that must be committed before the data becomes visible
      */
     record Data(ByteBuf bytes, long gate) implements Result {}
 
     /** The data is in a frame that must be loaded. */
     record InFrame(long frame) implements Result {}
 
-    /** The data is in a block that must be loaded, the one at {@code offset} of a chunk. */
+    /** The data is in a chunk, and the block containing {@code offset} must be loaded. */
     record InChunk(long chunk, int offset) implements Result {}
 
     private final Gathering gathering;
     private final @Nullable ChunkReads chunks;
 
-    /** The frame that data was gathered from last, so that many small pieces of it need one lookup; 0 if there is none. */
+    /** The last frame read, or 0 if none. Cached so that many small pieces in one frame need a single lookup. */
     private long frame;
 
     private @Nullable ByteBuf frameBytes;
 
-    /** @param chunks for what is in long-term storage; null if there is none */
+    /** @param chunks the reader for long-term storage, or null if none is configured */
     PieceReader(ByteBufAllocator allocator, @Nullable ChunkReads chunks) {
         this.gathering = new Gathering(allocator, size -> allocator.buffer(size, size));
         this.chunks = chunks;
     }
 
     /**
-     * Reads from an offset that has data. If that is committed, returns the committed data that follows without a gap.
-     * Otherwise returns all there is.
+     * Reads from an offset within the segment's data. If the first byte is committed, returns only contiguous committed
+     * data; otherwise returns all available data.
      *
-     * @param limit of the bytes returned
+     * @param limit the maximum number of bytes to return
      */
     Result read(Segment segment, long offset, int limit, Turn<SegmentCommand, SegmentReply> turn) {
         Extents extents = segment.extents;
         if (extents == null) {
-            throw new IllegalStateException("segment " + segment.name + " has a length but no data");
+            throw new IllegalStateException("segment " + segment.name + " is not empty but has no extents");
         }
         int first = extents.indexOf(offset);
         long gate = gather(segment, extents, first, offset, Math.min(segment.length, offset + limit), turn);
         if (!gathering.isEmpty()) {
             ByteBuf bytes = gathering.end();
             if (chunks != null) {
-                // Not before: nothing retained the blocks, whose memory could have been taken for the next ones.
+                // Read ahead only after the blocks are retained; otherwise their memory could be reused.
                 chunks.readAhead();
             }
             return new Data(bytes, gate);
@@ -72,9 +72,9 @@ final class PieceReader {
     }
 
     /**
-     * Gathers what is in memory, piece by piece.
+     * Gathers consecutive pieces that are in memory.
      *
-     * @return the frame that must be committed before it may be seen
+     * @return the frame that must be committed before the data becomes visible
      */
     private long gather(
             Segment segment,
@@ -107,7 +107,7 @@ final class PieceReader {
         return all;
     }
 
-    /** Gathers up to {@code length} bytes of one piece; returns how many. */
+    /** Gathers up to {@code length} bytes of one piece and returns the number of bytes gathered. */
     private int gatherPiece(
             Segment segment, Extents extents, int index, long at, int length, Turn<SegmentCommand, SegmentReply> turn) {
         int within = (int) (at - extents.offset(index));
@@ -129,8 +129,8 @@ final class PieceReader {
     }
 
     /**
-     * The frame that must be committed before data at an offset may be seen: its own, or that of the merge which brought it.
-     * Data in chunks was committed before it got there.
+     * Returns the frame that must be committed before the data at an offset becomes visible: the frame that contains
+     * the data, or the frame of the merge that added it. Data in chunks was committed before it was flushed.
      */
     private static long gate(Segment segment, Extents extents, int index, long offset) {
         long own = extents.isInChunk(index) ? 0 : extents.frame(index);

@@ -18,35 +18,35 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the pieces of segments that have very many in pages. A page is a row of a bounded size, so that no turn of the loop
- * has to read or write all pieces. A piece's number divided by {@link Extents#PAGE} is the number of its page; the last
- * pieces are in the row of the segment. Durable format; {@code var} is an unsigned {@link Varint}:
+ * Stores long piece lists in pages. A page is a row of bounded size, so that no turn has to read or write all pieces.
+ * The page number is the piece number divided by {@link Extents#PAGE}; the trailing pieces are stored in the segment
+ * row. Durable format, where {@code var} is an unsigned {@link Varint}:
  *
  * <pre>
- * map 2^62 + number of the segment   i64 number of a page -> u8 version | var place in the page of the first piece
- *                                    | var its offset in the segment | pieces, see {@link SegmentFormat}
+ * map 2^62 + segment ID   i64 page number -> u8 version | var index of the first piece in the page
+ *                         | var its segment offset | pieces, see {@link SegmentFormat}
  * </pre>
  *
- * The first page may still have pieces in front of the segment's first one, which no longer count. The row of the segment
- * says how many pages count.
+ * The first page may still contain truncated pieces, which are ignored. The segment row stores the number of valid
+ * pages.
  */
 final class PieceRows {
-    /** A segment with more pieces than this has pages. */
+    /** Maximum number of pieces stored without pages. */
     static final int MAX_INLINE = 2 * Extents.PAGE;
 
-    /** Pages that are read at a time. */
+    /** Maximum number of pages loaded at a time. */
     private static final int READ_TOGETHER = 64;
 
     private static final int VERSION = 1;
 
     private final LayeredState state;
 
-    /** Segments of which only some pages have been read so far. The command that needs them is executed again. */
+    /** Partially loaded segments. Loading resumes when the deferred command is re-executed. */
     private final Map<Long, Reading> begun = new HashMap<>();
 
     private final ByteBuf scratch = Unpooled.buffer();
 
-    /** A segment whose pages are being read. */
+    /** Progress of loading a segment's pages. */
     private static final class Reading {
         final byte[] row;
         final long number;
@@ -78,12 +78,12 @@ final class PieceRows {
         this.state = state;
     }
 
-    /** Number of the map that has the pieces of a segment. */
+    /** Returns the ID of the map that stores a segment's pages. */
     static long mapOf(long segment) {
         return 1L << 62 | segment;
     }
 
-    /** How many pages of a segment's pieces are to be rows. */
+    /** Returns the number of page rows that the segment requires. */
     static int pages(Segment segment) {
         Extents extents = segment.extents;
         return extents == null || extents.count() <= MAX_INLINE
@@ -92,10 +92,10 @@ final class PieceRows {
     }
 
     /**
-     * Writes changed pages until none is left, or until that is too much.
+     * Writes dirty pages until none remain or the byte limit is reached.
      *
-     * @param most no further page is begun after this many bytes
-     * @return how many bytes were written
+     * @param most the number of bytes after which no further page is written
+     * @return the number of bytes written
      */
     int write(Segment segment, int most) {
         Extents extents = segment.extents;
@@ -105,7 +105,8 @@ final class PieceRows {
         int bytes = 0;
         ByteMap rows = state.map(mapOf(segment.id));
         if (extents.lastPage() < segment.pagesFrom) {
-            // Numbering has begun anew. One range over old and new pages would have every page that there ever was.
+            // Numbering has restarted. A single range spanning the old and new pages would cover every page ever
+            // written.
             while (segment.pagesTo > segment.pagesFrom) {
                 rows.remove(key(--segment.pagesTo));
             }
@@ -131,12 +132,12 @@ final class PieceRows {
         SegmentFormat.writePieces(extents, from, extents.indexOfPage(page + 1), segmentLength, scratch);
     }
 
-    /** Whether all pages are up to date. */
+    /** Returns whether all pages are up to date. */
     static boolean areWritten(Segment segment) {
         return segment.extents == null || pages(segment) == 0 || segment.extents.nextUnwritten() < 0;
     }
 
-    /** Removes the rows of pages that a segment no longer has. To be called when all others are up to date. */
+    /** Removes the rows of obsolete pages. Must be called after all current pages have been written. */
     void removeOthers(Segment segment) {
         int pages = pages(segment);
         Extents extents = segment.extents;
@@ -154,14 +155,14 @@ final class PieceRows {
         segment.pagesTo = from + pages;
     }
 
-    /** A segment ends. */
+    /** Drops the pages of a removed segment. */
     void drop(Segment segment) {
         if (segment.pagesTo > segment.pagesFrom) {
             state.drop(mapOf(segment.id));
         }
     }
 
-    /** The row of a segment of which not all pages have been read yet; null if none have. */
+    /** Returns the row of a partially loaded segment, or null if no load is in progress. */
     byte @Nullable [] rowOf(long segment) {
         Reading reading = begun.get(segment);
         return reading == null ? null : reading.row;
@@ -179,10 +180,10 @@ final class PieceRows {
     }
 
     /**
-     * The pieces of a segment that are in pages; null if it has no pages.
+     * Returns the pieces stored in a segment's pages, or null if it has no pages.
      *
-     * @param row of the segment
-     * @throws NotInMemory until all pages have been read, which takes several turns with some pages each
+     * @param row the segment row
+     * @throws NotInMemory until all pages have been read, which may take several turns
      */
     @Nullable
     PiecesRead read(long segment, byte[] row) {
@@ -213,7 +214,7 @@ final class PieceRows {
         return new NotInMemory(reads);
     }
 
-    /** Adds the next page. */
+    /** Decodes the next page. */
     private static void read(long segment, Reading reading, byte @Nullable [] row) {
         if (row == null) {
             throw corrupt(segment, reading, "is missing");
@@ -221,7 +222,7 @@ final class PieceRows {
         ByteBuf in = Unpooled.wrappedBuffer(row);
         int version = in.readUnsignedByte();
         if (version != VERSION) {
-            throw corrupt(segment, reading, "has version " + version + ", this program knows " + VERSION);
+            throw corrupt(segment, reading, "has unsupported version " + version + ", expected " + VERSION);
         }
         long place = Varint.read(in);
         long offset = Varint.read(in);
@@ -229,24 +230,24 @@ final class PieceRows {
         if (pieces == null) {
             long gone = reading.number - reading.next * Extents.PAGE - place;
             if (gone < 0 || gone >= Extents.PAGE) {
-                throw corrupt(segment, reading, "begins behind the segment");
+                throw corrupt(segment, reading, "does not contain the segment's first piece");
             }
             pieces = new PiecesRead(offset);
             pieces.skip((int) gone);
             reading.pieces = pieces;
         } else if (offset != pieces.end() || place != 0) {
-            throw corrupt(segment, reading, "begins at " + offset + ", not at " + pieces.end());
+            throw corrupt(segment, reading, "starts at offset " + offset + ", expected " + pieces.end());
         }
         SegmentFormat.readPieces(pieces, segment, Extents.PAGE - place, in);
         if (in.isReadable()) {
-            throw corrupt(segment, reading, "is too long");
+            throw corrupt(segment, reading, "has trailing bytes");
         }
         reading.next++;
     }
 
     private static LogException corrupt(long segment, Reading reading, String what) {
         return new LogException(
-                LogException.Kind.CORRUPT, "page " + reading.next + " of the segment with id " + segment + " " + what);
+                LogException.Kind.CORRUPT, "page " + reading.next + " of segment ID " + segment + " " + what);
     }
 
     private static byte[] key(long page) {

@@ -1,19 +1,19 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-/** Collects the pieces of a segment while it is read from rows. */
+/** Builds a segment's piece list while its rows are being decoded. */
 final class PiecesRead {
     private final Extents extents = new Extents();
     private long end;
     private long logBytes;
     private int skipped;
 
-    /** @param offset in the segment, where the first piece begins */
+    /** @param offset the segment offset of the first piece */
     PiecesRead(long offset) {
         this.end = offset;
     }
 
-    /** Leaves out the next pieces, which the segment has dropped since they were written. */
+    /** Skips the next pieces, which were truncated after their page was written. */
     void skip(int pieces) {
         skipped = pieces;
     }
@@ -45,12 +45,12 @@ final class PiecesRead {
         return extents;
     }
 
-    /** Offset right after the last piece. */
+    /** Returns the end offset (exclusive) of the last piece. */
     long end() {
         return end;
     }
 
-    /** Bytes that are in the log. */
+    /** Returns the total size of the log extents in bytes. */
     long logBytes() {
         return logBytes;
     }

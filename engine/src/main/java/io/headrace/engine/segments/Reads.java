@@ -10,14 +10,14 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
 
-/** Answers reads: at once if their data is in memory, and otherwise when it has been loaded or appended. */
+/** Serves reads immediately if the data is in memory, or otherwise once it has been loaded or appended. */
 final class Reads {
-    /** Largest reply, in bytes. */
+    /** Maximum reply size in bytes. */
     static final int MAX_LENGTH = 2 << 20;
 
     private static final SegmentReply.Data END_OF_SEGMENT = new SegmentReply.Data(Unpooled.EMPTY_BUFFER, true, true);
 
-    /** Ends a waiting read without data. A client that still wants some asks again. */
+    /** Completes a waiting read without data. The client retries if it is still reading. */
     private static final SegmentReply.Data NOTHING = new SegmentReply.Data(Unpooled.EMPTY_BUFFER, true, false);
 
     private final PieceReader reader;
@@ -25,7 +25,7 @@ final class Reads {
     private final DamageTable damage;
     private final @Nullable ChunkReads chunks;
 
-    /** @param chunks for what is in long-term storage; null if there is none */
+    /** @param chunks the reader for long-term storage, or null if none is configured */
     Reads(ByteBufAllocator allocator, Connections connections, DamageTable damage, @Nullable ChunkReads chunks) {
         this.reader = new PieceReader(allocator, chunks);
         this.connections = connections;
@@ -42,8 +42,9 @@ final class Reads {
         if (offset < 0 || command.maxLength() < 1) {
             turn.reply(
                     replyTo,
-                    new SegmentReply.BadArgument("a read needs an offset of at least 0 and a length of at least 1, not "
-                            + offset + " and " + command.maxLength()));
+                    new SegmentReply.BadArgument(
+                            "read offset must be non-negative and length must be positive, got offset " + offset
+                                    + " and length " + command.maxLength()));
         } else if (offset < segment.startOffset) {
             turn.replyAfter(segment.changedIn, replyTo, new SegmentReply.Truncated(segment.startOffset));
         } else if (offset < segment.length) {
@@ -56,8 +57,8 @@ final class Reads {
     }
 
     /**
-     * Lets a read wait for data. If its connection has too many waiting reads, the oldest is answered without data: a
-     * reader that is closed leaves its reads behind without a word, while others go on over the same connection.
+     * Parks a read until data is available. If the connection has too many waiting reads, the oldest receives an empty
+     * reply, because closed readers do not cancel their reads while other readers keep the connection open.
      */
     private void park(
             Segment segment,
@@ -74,15 +75,15 @@ final class Reads {
         }
     }
 
-    /** Answers the waiting reads that the segment has data for now, and all of them if it is sealed. */
+    /** Completes the waiting reads for which data is now available, or all of them if the segment is sealed. */
     void wake(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
         WaitingRead read = connections.takeBelow(segment, segment.length);
         while (read != null) {
             try {
                 answer(segment, read.command, read.replyTo, turn, true);
             } catch (RuntimeException | Error e) {
-                // The read is no longer among the waiting ones, so nothing else would tell its receiver.
-                read.replyTo.lost("the read has failed");
+                // The read has already been dequeued, so its receiver would otherwise never be notified.
+                read.replyTo.lost("read failed");
                 throw e;
             }
             read = connections.takeBelow(segment, segment.length);
@@ -94,7 +95,7 @@ final class Reads {
         }
     }
 
-    /** Answers the reads that wait before the beginning of a segment, which has moved beyond its former end. */
+    /** Rejects waiting reads below the start offset after it has moved beyond the segment's previous end. */
     void refuseSkipped(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
         WaitingRead read = connections.takeBelow(segment, segment.startOffset);
         while (read != null) {
@@ -103,7 +104,7 @@ final class Reads {
         }
     }
 
-    /** Answers the waiting reads of a segment that has ended. */
+    /** Rejects the waiting reads of a removed segment. */
     void refuse(Segment ended, Turn<SegmentCommand, SegmentReply> turn) {
         for (WaitingRead read : connections.takeAll(ended)) {
             turn.reply(read.replyTo, new SegmentReply.NoSuchSegment(ended.name));
@@ -111,10 +112,9 @@ final class Reads {
     }
 
     /**
-     * Replies with the data at an offset that has some. The reply is held until the data is committed.
+     * Serves a read whose offset is within the segment's data. The reply is held until the data is committed.
      *
-     * @param woken whether this is the turn of another command, which must not be deferred for rows or data that are
-     *     missing
+     * @param woken whether the read runs in another command's turn, which must not be deferred for missing rows or data
      */
     private void answer(
             Segment segment,
@@ -141,12 +141,12 @@ final class Reads {
             if (found == null) {
                 chunks.executeWhenLoaded(missing.chunk(), missing.offset(), command, replyTo, turn);
             } else {
-                // Confirmed, because a newer owner may have joined and deleted the chunk.
+                // Confirm ownership first, because a newer owner may have joined and deleted the chunk.
                 turn.replyConfirmed(
                         replyTo, new SegmentReply.Damaged(damage.report(segment, command.offset(), found, turn)));
             }
         } else {
-            replyTo.lost("the data is in long-term storage, but the server was started without it");
+            replyTo.lost("data is in long-term storage, but no long-term storage is configured");
         }
     }
 }

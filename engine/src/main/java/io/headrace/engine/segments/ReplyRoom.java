@@ -4,9 +4,9 @@ package io.headrace.engine.segments;
 import io.headrace.engine.partition.ReplyTo;
 
 /**
- * Lets the receiver of a read bound the size of the reply when its data is put together. That may be long after the
- * request, and at the same time as for many other reads. A {@link ReplyTo} that implements this is asked, on the loop of
- * the partition; all others have room for whatever they ask for.
+ * Lets the receiver of a read limit the reply size when the reply is assembled, which may be long after the request and
+ * together with many other replies. A {@link ReplyTo} that implements this interface is called on the partition's event
+ * loop. Other receivers are assumed to have capacity for the requested length.
  */
 public interface ReplyRoom {
 
@@ -14,13 +14,15 @@ public interface ReplyRoom {
         return replyTo instanceof ReplyRoom room ? room : Ample.INSTANCE;
     }
 
-    /** Most bytes that the reply may have now, at least 1. */
+    /** Returns the current maximum reply size in bytes, at least 1. */
     int bytes();
 
-    /** A reply with this many bytes has been made. It is on its way, or will be reported lost. Called at most once. */
+    /**
+     * Accounts for a reply of the given size, which will be either delivered or reported as lost. Called at most once.
+     */
     void taken(int bytes);
 
-    /** For receivers that ask for no more than they have room for. */
+    /** Imposes no limit beyond the requested length. */
     enum Ample implements ReplyRoom {
         INSTANCE;
 

@@ -8,24 +8,24 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A segment in memory. Segments that are not in use may be rows only, see {@link HotSegments}. Durable fields change only
- * when {@link SegmentsState} applies a record.
+ * The in-memory state of a segment. Idle segments may exist only as rows; see {@link HotSegments}. Durable fields
+ * change only when {@link SegmentsState} applies a record.
  */
 public final class Segment {
-    /** Upper half of the ids of those attributes that the server itself keeps. */
+    /** High 64 bits of the attribute IDs reserved for the server. */
     static final long SERVER_KEPT = Long.MIN_VALUE;
 
     private static final long TYPE_STREAM = 0;
     private static final long TYPE_TRANSIENT = 0x80;
 
-    // Fixed for life.
+    // Immutable state.
     public final long id;
 
     public final boolean isTransient;
     final long createdMillis;
     public final long rolloverBytes;
 
-    // Durable.
+    // Durable state.
     /** Changed only by {@link SegmentsRepair}. */
     public String name;
 
@@ -37,13 +37,13 @@ public final class Segment {
     long lastModifiedMillis;
     long eventCount;
 
-    /** Bytes of its extents in the log. */
+    /** Total size of the segment's log extents in bytes. */
     public long logBytes;
 
     @Nullable
     public Extents extents;
 
-    /** The mirror whose writers it takes; null if it takes all. */
+    /** The mirror with exclusive write access, or null if all writers are accepted. */
     @Nullable
     UUID mirror;
 
@@ -51,46 +51,49 @@ public final class Segment {
 
     final TimeIndex times = new TimeIndex();
 
-    /** Null unless this is a table segment, which has entries and no bytes. */
+    /** Null unless this is a table segment, which stores entries instead of bytes. */
     @Nullable
     Table table;
 
-    // Volatile, of this owner only.
-    /** Frame of the last record that changed this segment; 0 if that was before this owner restored it. */
+    // Volatile state, local to this owner.
+    /** Frame of the last record that changed this segment, or 0 if unchanged since it was loaded. */
     long changedIn;
 
-    /** Its data on the way to long-term storage; null if there is nothing to do. */
+    /** Flush state, or null if no flush work is tracked. */
     @Nullable
     public Pipeline pipeline;
 
-    /** Where data that was moved to chunks lately stood in the log; null if nothing is remembered. */
+    /** Log locations of recently flushed data, or null if none are cached. */
     public Recent.@Nullable Of recent;
 
     @Nullable
     Attached attached;
 
-    /** How many other parts of this owner's work need this very object, so that it must not be evicted. */
+    /** Number of explicit pins that prevent this object from being evicted. */
     int holds;
 
-    // About this object in memory, see HotSegments.
-    /** Number of the change that made it newer than its rows, see {@link ChangedSegments}; 0 if it is not. */
+    // Segment cache bookkeeping.
+    /** Sequence number of the change that made the segment dirty, or 0 if it is clean. See {@link ChangedSegments}. */
     public long changed;
 
-    /** Whether there are rows of it. */
+    /** Whether the segment has been written to rows. */
     boolean stored;
 
-    /** The marks in its row, see {@link SegmentRows}. */
+    /** The marks currently stored for the segment. See {@link SegmentRows}. */
     int marks;
 
-    /** Pages of its pieces that may have rows, see {@link PieceRows}: from this one up to {@link #pagesTo}, exclusive. */
+    /**
+     * Start of the range of pages that may have rows, which ends at {@link #pagesTo} (exclusive). See
+     * {@link PieceRows}.
+     */
     long pagesFrom;
 
     long pagesTo;
 
-    /** About how much heap it takes, as {@link HotSegments} has counted it. */
+    /** Estimated heap usage in bytes, as accounted by {@link HotSegments}. */
     long weight;
 
-    /** Whether it was asked for since it was last considered for eviction. */
+    /** Whether the segment has been accessed since it was last considered for eviction. */
     public boolean used;
 
     @Nullable
@@ -109,7 +112,8 @@ public final class Segment {
     }
 
     /**
-     * Value of any attribute, writer number or server-kept fact; {@link SegmentCommand#NO_VALUE} if there is none.
+     * Returns an attribute value, or {@link SegmentCommand#NO_VALUE} if it is not set. Also covers writer event numbers
+     * and reserved attributes.
      *
      * @throws io.headrace.engine.state.NotInMemory if the attribute's row is not in memory
      */
@@ -120,14 +124,14 @@ public final class Segment {
         return attributes.get(idHigh, idLow);
     }
 
-    /** The same, given a whole id. */
+    /** Same as {@link #attribute(long, long)}, with the ID given as a UUID. */
     long attribute(UUID id) {
         return attribute(id.getMostSignificantBits(), id.getLeastSignificantBits());
     }
 
     /**
-     * Whether a writer may write to it: until its release, a mirrored segment takes no others than those of its mirror. Their ids
-     * have the same upper half as the mirror's. Over one connection a mirror needs one for each segment.
+     * Returns whether the writer may append. Until released, a mirrored segment accepts only writers whose IDs share
+     * their high 64 bits with the mirror ID. A mirror needs a distinct writer ID for each segment on a connection.
      */
     boolean takes(UUID writer) {
         return mirror == null || mirror.getMostSignificantBits() == writer.getMostSignificantBits();
@@ -155,7 +159,7 @@ public final class Segment {
         return extents;
     }
 
-    /** Its number, unique in the partition. */
+    /** Returns the segment ID, which is unique within the partition. */
     public long id() {
         return id;
     }
@@ -164,12 +168,12 @@ public final class Segment {
         return name;
     }
 
-    /** Whether it is expected to be deleted soon. */
+    /** Returns whether the segment is transient and therefore expected to be deleted soon. */
     public boolean isTransient() {
         return isTransient;
     }
 
-    /** Size at which it wants its chunks to end; 0 if it does not mind. */
+    /** Returns the preferred chunk size in bytes, or 0 for the default. */
     public long rolloverBytes() {
         return rolloverBytes;
     }
@@ -178,27 +182,27 @@ public final class Segment {
         return sealed;
     }
 
-    /** Offset of the first byte that has not been truncated. */
+    /** Returns the offset of the first byte that has not been truncated. */
     public long startOffset() {
         return startOffset;
     }
 
-    /** Offset at which the next append goes. */
+    /** Returns the offset of the next append. */
     public long length() {
         return length;
     }
 
-    /** Bytes of its extents in the log. */
+    /** Returns the total size of the segment's log extents in bytes. */
     public long logBytes() {
         return logBytes;
     }
 
-    /** Where its data is; null if it never had any. */
+    /** Returns the locations of the segment's data, or null if it has no data. */
     public @Nullable Extents extents() {
         return extents;
     }
 
-    /** Its data on the way to long-term storage; null if there is nothing to do. */
+    /** Returns the flush state, or null if no flush work is tracked. */
     public @Nullable Pipeline pipeline() {
         return pipeline;
     }
@@ -207,7 +211,7 @@ public final class Segment {
         pipeline = next;
     }
 
-    /** Where data that was moved to chunks lately stood in the log; null if nothing is remembered. */
+    /** Returns the log locations of recently flushed data, or null if none are cached. */
     public Recent.@Nullable Of recent() {
         return recent;
     }
@@ -216,7 +220,7 @@ public final class Segment {
         recent = next;
     }
 
-    /** Keeps this very object in memory until {@link #release} is called as often. */
+    /** Pins this object in memory until a matching call to {@link #release}. */
     public void hold() {
         holds++;
     }

@@ -8,21 +8,21 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The commands of a {@code segments} partition. Semantics, errors and repeats are those of the Pravega wire protocol 16
- * unless a command says otherwise; {@link SegmentReply} names what each may answer.
+ * The commands of a {@code segments} partition. Unless documented otherwise, semantics, errors and retry behavior
+ * follow version 16 of the Pravega wire protocol. See {@link SegmentReply} for the possible replies.
  *
- * <p>A {@code connection} is a number that the store face gives to each client connection, unique and increasing in this
- * process. It ties writers and waiting reads to the connection that they belong to.
+ * <p>A {@code connection} is an ID that the segment store listener assigns to each client connection. IDs are unique
+ * and increasing within the process, and associate writers and waiting reads with their connection.
  */
 public sealed interface SegmentCommand {
 
-    /** In {@link Append#expectedLength}: append whatever the length is. */
+    /** Value of {@link Append#expectedLength} that disables the length check. */
     long UNCONDITIONAL = -1;
 
     /** Value of an attribute that is not set. */
     long NO_VALUE = Long.MIN_VALUE;
 
-    /** Qualified name of the segment that decides which partition executes the command. */
+    /** Returns the qualified segment name, which determines the partition that executes the command. */
     String segment();
 
     /**
@@ -34,7 +34,7 @@ public sealed interface SegmentCommand {
      */
     record Create(String segment, int scaleType, int targetRate, long rolloverBytes) implements SegmentCommand {}
 
-    /** Creates a segment that takes no writer but its mirror, until {@link Release}. */
+    /** Creates a segment that accepts only the mirror's writers until {@link Release}. */
     record CreateMirrored(Create create, UUID mirror) implements SegmentCommand {
         @Override
         public String segment() {
@@ -43,28 +43,28 @@ public sealed interface SegmentCommand {
     }
 
     /**
-     * Drops all data before an offset. If the segment is shorter, it begins and ends there from now on, unless it is sealed. No
-     * effect if the segment is not of this mirror.
+     * Drops all data before an offset. If the segment is shorter and not sealed, both its start offset and its length
+     * advance to that offset. Has no effect unless the segment belongs to the given mirror.
      */
     record Skip(String segment, UUID mirror, long offset) implements SegmentCommand {}
 
-    /** Lets the segment of a mirror take all writers. No effect if the segment is not of this mirror. */
+    /** Opens a mirrored segment to all writers. Has no effect unless the segment belongs to the given mirror. */
     record Release(String segment, UUID mirror) implements SegmentCommand {}
 
-    /** Creates a segment that is deleted when {@code connection} ends; the face has chosen the name. */
+    /** Creates a segment that is deleted when {@code connection} closes. The listener generates the name. */
     record CreateTransient(String segment, long connection) implements SegmentCommand {}
 
-    /** Binds a writer to a connection; appends of this writer through any other connection are refused from here on. */
+    /** Binds a writer to a connection. Subsequent appends by this writer on any other connection are rejected. */
     record SetupAppend(String segment, UUID writer, long connection) implements SegmentCommand {}
 
     /**
-     * Appends bytes and advances the writer's last event number, as one atomic change.
+     * Atomically appends bytes and advances the writer's last event number.
      *
-     * @param eventNumber number of the last event in {@code data}; must be above the writer's last one
-     * @param eventCount at least 1, also when {@code data} is empty
-     * @param expectedLength the segment's length must be this, unless {@link #UNCONDITIONAL}
-     * @param data the partition reads it during the call and does not retain or release it: it must stay valid until
-     *     the reply, or be garbage-collected heap memory
+     * @param eventNumber the number of the last event in {@code data}; must exceed the writer's last event number
+     * @param eventCount the number of events; at least 1, even if {@code data} is empty
+     * @param expectedLength the required segment length, or {@link #UNCONDITIONAL}
+     * @param data the payload, which the partition reads during execution but neither retains nor releases; must stay
+     *     valid until the reply, or be garbage-collected heap memory
      */
     record Append(
             String segment,
@@ -77,28 +77,30 @@ public sealed interface SegmentCommand {
             implements SegmentCommand {}
 
     /**
-     * Appends one event of the server's own, without a connection, if the segment ends at {@code offset}. The offset
-     * becomes the writer's number, by which a repeat is recognised. A repeat is answered like the first time, even if more
-     * has been appended since or the segment has been sealed.
+     * Appends one server-generated event, without a connection, if the segment length equals {@code offset}. The offset
+     * is stored as the writer's event number to detect duplicates. A duplicate receives the original reply, even if the
+     * segment has since grown or been sealed.
      *
-     * @param writer makes all its appends to the segment in this way
-     * @param offset not negative
-     * @param data not empty; see {@link Append}
+     * @param writer the writer ID, which must append to this segment only through this command
+     * @param offset the expected segment length; must not be negative
+     * @param data the non-empty payload; see {@link Append}
      */
     record AppendAt(String segment, UUID writer, long offset, ByteBuf data) implements SegmentCommand {}
 
     /**
-     * Reads from an offset. At the tail the reply waits for data, seal or deletion. A waiting read is answered without data
-     * when too many later reads of its connection wait.
+     * Reads from an offset. A tail read waits until data is appended or the segment is sealed or deleted. If a
+     * connection has too many waiting reads, the oldest receives an empty reply.
      *
-     * @param maxLength upper limit of the bytes returned, at least 1
+     * @param maxLength the maximum number of bytes to return, at least 1
      */
     record Read(String segment, long offset, int maxLength, long connection) implements SegmentCommand {}
 
     /**
-     * Verifies up to 2 MiB of chunk data at or after a position in the partition. The reply is lost if the storage is unavailable.
+     * Verifies up to 2 MiB of chunk data at or after a position in the partition. The reply is reported as lost if the
+     * storage is unavailable.
      *
-     * @param segmentId 0 to start, then as in the previous {@link SegmentReply.Verified}, like the offset
+     * @param segmentId 0 for the first step, then the value from the previous {@link SegmentReply.Verified}
+     * @param offset the offset from the previous step
      */
     record Verify(long segmentId, long offset) implements SegmentCommand {
         @Override
@@ -115,26 +117,26 @@ public sealed interface SegmentCommand {
         }
     }
 
-    /** Allows readers to skip a damaged range. The offsets must be those of a listed range. */
+    /** Allows readers to skip a damaged range. The offsets must match a listed range exactly. */
     record SkipDamage(String segment, long from, long to) implements SegmentCommand {}
 
-    /** A question about one segment. */
+    /** A read-only query on one segment. */
     sealed interface Query extends SegmentCommand {}
 
     record GetInfo(String segment) implements Query {}
 
-    /** Asks where the data begins that was appended at a time or later, in whole seconds. */
+    /** Finds the offset of the first data appended at or after a time, with one-second resolution. */
     record GetOffsetAtTime(String segment, long millis) implements Query {}
 
-    /** Asks when the byte at an offset was appended; of one that was truncated, when the oldest byte that is left was. */
+    /** Finds the append time of the byte at an offset, or of the oldest remaining byte if the offset was truncated. */
     record GetTimeOfOffset(String segment, long offset) implements Query {}
 
-    /** Asks where an event begins, at an offset or not far behind it. */
+    /** Finds an event boundary at or shortly after an offset. */
     record GetEventFrom(String segment, long offset) implements Query {}
 
     record GetAttribute(String segment, UUID attribute) implements Query {}
 
-    /** Compare-and-set; {@link #NO_VALUE} stands for "absent" on both sides. */
+    /** Compares and sets an attribute. {@link #NO_VALUE} means "absent" for both the new and the expected value. */
     record UpdateAttribute(String segment, UUID attribute, long value, long expected) implements SegmentCommand {}
 
     record UpdatePolicy(String segment, int scaleType, int targetRate) implements SegmentCommand {}
@@ -146,33 +148,33 @@ public sealed interface SegmentCommand {
     record Delete(String segment) implements SegmentCommand {}
 
     /**
-     * Appends {@code source} to {@code segment} and deletes it, sealing it first. Both must be in one partition.
+     * Seals {@code source}, appends it to {@code segment} and deletes it. Both segments must be in the same partition.
      *
-     * @param conditions all must hold on the target, else the source is sealed and nothing else happens
+     * @param conditions conditions on the target; if any fails, the source is sealed but not merged
      */
     record Merge(String segment, String source, List<AttributeCondition> conditions) implements SegmentCommand {}
 
-    /** Merges in list order; a missing source counts as merged. */
+    /** Merges the sources in list order. A missing source is treated as already merged. */
     record MergeBatch(String segment, List<String> sources) implements SegmentCommand {}
 
     /**
-     * Creates an empty table segment. It is sealed and deleted like any other; commands that read or write bytes are
-     * refused.
+     * Creates an empty table segment. It can be sealed and deleted like any other segment, but rejects byte reads and
+     * writes.
      *
-     * @param keyLength of all keys, in bytes; 0 for keys of any length
-     * @param rolloverBytes as in {@link Create}
+     * @param keyLength the fixed key length in bytes, or 0 for variable-length keys
+     * @param rolloverBytes see {@link Create}
      */
     record CreateTable(String segment, int keyLength, long rolloverBytes) implements SegmentCommand {}
 
-    /** Deletes a table segment; anything else is refused. */
+    /** Deletes a table segment. Rejected if the segment is not a table. */
     record DeleteTable(String segment, boolean mustBeEmpty) implements SegmentCommand {}
 
-    /** Executes a command on the entries of a table segment. Answered by {@link SegmentReply.OfTable}. */
+    /** Executes a command on the entries of a table segment. The reply is {@link SegmentReply.OfTable}. */
     record OnTable(String segment, TableCommand command) implements SegmentCommand {}
 
     /**
-     * A command of a workflow. Refused with {@link SegmentReply.Outdated} if it comes too late; see {@link CallStamp}. An
-     * owner that was replaced never answers it, because the workflow acts on the answer.
+     * A command issued by a workflow. Stale calls are rejected with {@link SegmentReply.Outdated}; see
+     * {@link CallStamp}. A replaced owner never replies, because the workflow acts on the reply.
      */
     record Called(CallStamp stamp, SegmentCommand command) implements SegmentCommand {
         @Override
@@ -182,8 +184,8 @@ public sealed interface SegmentCommand {
     }
 
     /**
-     * A connection has ended: its waiting reads and writer bindings go, its transient segments are deleted. Sent to every
-     * partition that the connection used; {@code segment} is empty. No reply.
+     * Removes the waiting reads, writer bindings and transient segments of a closed connection. Sent to every partition
+     * that the connection used; {@code segment} is empty. Has no reply.
      */
     record Disconnected(long connection) implements SegmentCommand {
         @Override
@@ -192,7 +194,7 @@ public sealed interface SegmentCommand {
         }
     }
 
-    /** What the partition sends to itself, and nobody else can make. No reply. */
+    /** An internal command, submitted only by the partition itself. Has no reply. */
     sealed interface Own extends SegmentCommand permits OwnCommand {
         @Override
         default String segment() {
@@ -201,10 +203,10 @@ public sealed interface SegmentCommand {
     }
 
     /**
-     * An update of a target attribute that comes with a merge.
+     * A conditional update of a target attribute, applied as part of a merge.
      *
      * @param updateType wire code: 0 only-if-absent, 1 replace, 2 replace-if-greater, 3 accumulate, 4 replace-if-equals
-     * @param expected compared for type 4 only
+     * @param expected the comparison value, used only by type 4
      */
     record AttributeCondition(UUID attribute, int updateType, long value, long expected) {}
 }

@@ -12,23 +12,24 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes one segment. Durable format of its row in {@link SegmentRows}; {@code var} is an unsigned {@link
- * Varint}, {@code sig} a signed one; a fixed number is big-endian; times are milliseconds since the Unix epoch.
+ * Encodes and decodes a segment's row in {@link SegmentRows}. In the durable format below, {@code var} is an unsigned
+ * {@link Varint} and {@code sig} a signed one. Fixed-width numbers are big-endian, and times are milliseconds since the
+ * Unix epoch.
  *
  * <pre>
- * row        u8 version | var count of pages that are rows, see {@link PieceRows} | if any: var number of the first piece
+ * row        u8 version | var page row count, see {@link PieceRows} | if any: var first piece number
  *            var length and UTF-8 bytes of the name
- *            u8 flags (bit 0 sealed, bit 1 transient, bit 2 table, bit 3 the attributes are rows, bit 4 mirrored)
+ *            u8 flags (bit 0 sealed, bit 1 transient, bit 2 table, bit 3 attributes in rows, bit 4 mirrored)
  *            i8 scale type | sig target rate | var rollover bytes | sig created | sig last modified - created
  *            var start offset | var length - start offset | var event count
- *            var attribute count, 0 if they are rows | per attribute, in ascending order of ids: i64, i64 id | sig value
- *            var piece count | if any: var start offset - offset of the first piece
- *            per piece: var length | u8 where (0 log, 1 chunk)
- *            in the log: sig frame - frame of the extent before in this segment | var position in the frame
- *            in a chunk: sig number - number of the chunk before in this segment | var offset in the chunk
- *            (with pages: the pieces behind those that are rows, and their count, without an offset)
- *            if it is a table: var key length | var length of the table | var entry count
- *            if it is mirrored: i64, i64 id of the mirror
+ *            var attribute count, 0 if in rows | per attribute, in ascending ID order: i64, i64 ID | sig value
+ *            var piece count | if any: var start offset - first piece offset
+ *            per piece: var length | u8 location (0 log, 1 chunk)
+ *            in the log: sig frame - previous extent's frame | var position in the frame
+ *            in a chunk: sig chunk number - previous chunk number | var offset in the chunk
+ *            (with pages: only the pieces after the last page row, and their count, without an offset)
+ *            if a table: var key length | var table length | var entry count
+ *            if mirrored: i64, i64 mirror ID
  *            {@link TimeIndex}
  * </pre>
  */
@@ -45,7 +46,7 @@ final class SegmentFormat {
 
     private SegmentFormat() {}
 
-    /** @param pages how many pages of its pieces are rows of their own; 0 if all of them are in this one */
+    /** @param pages the number of separate page rows, or 0 if all pieces are inline */
     static void writeRow(Segment segment, int pages, ByteBuf out) {
         Extents extents = segment.extents;
         int firstPiece = 0;
@@ -59,7 +60,7 @@ final class SegmentFormat {
         segment.times.write(out);
     }
 
-    /** Whether a part of the pieces is in rows of their own. */
+    /** Returns whether some of the segment's pieces are stored in separate page rows. */
     static boolean hasPages(byte[] row) {
         return row[1] != 0;
     }
@@ -67,21 +68,20 @@ final class SegmentFormat {
     /**
      * Reads a segment from its row.
      *
-     * @param older the pieces that have rows of their own; null if none have
-     * @throws LogException if the row is damaged or of another version
+     * @param older the pieces read from page rows, or null if there are none
+     * @throws LogException if the row is corrupt or has an unsupported version
      */
     static Segment readRow(long id, ByteBuf in, LayeredState rows, @Nullable PiecesRead older) {
         int version = in.readUnsignedByte();
         if (version != VERSION) {
-            throw corrupt("the row of the segment with id " + id + " has version " + version + ", this program knows "
-                    + VERSION);
+            throw corrupt("row for segment ID " + id + " has unsupported version " + version + ", expected " + VERSION);
         }
         long pages = Varint.read(in);
         long number = pages > 0 ? Varint.read(in) : 0;
         Segment segment = read(id, in, rows, older);
         segment.times.read(in);
         if (in.isReadable()) {
-            throw corrupt("the row of segment " + segment.name + " is longer than the segment");
+            throw corrupt("row for segment " + segment.name + " has trailing bytes");
         }
         if (pages > 0 && segment.extents != null) {
             segment.extents.restored(number);
@@ -91,7 +91,7 @@ final class SegmentFormat {
         return segment;
     }
 
-    /** @param firstPiece index of the first piece that is written */
+    /** @param firstPiece the index of the first piece to write */
     private static void write(Segment segment, int firstPiece, ByteBuf out) {
         writeText(segment.name, out);
         Table table = segment.table;
@@ -142,7 +142,7 @@ final class SegmentFormat {
         writePieces(extents, from, count, segment.length, out);
     }
 
-    /** Writes pieces from one index up to another. */
+    /** Writes the pieces in the index range {@code [from, to)}. */
     static void writePieces(Extents extents, int from, int to, long segmentLength, ByteBuf out) {
         long previousFrame = 0;
         long previousChunk = 0;
@@ -188,7 +188,8 @@ final class SegmentFormat {
             PiecesRead all = older == null ? new PiecesRead(segment.startOffset - Varint.read(in)) : older;
             readPieces(all, id, count, in);
             if (all.end() != segment.length) {
-                throw corrupt("the data of segment " + name + " ends at " + all.end() + ", not at " + segment.length);
+                throw corrupt(
+                        "data of segment " + name + " ends at offset " + all.end() + ", expected " + segment.length);
             }
             segment.extents = all.extents();
             segment.logBytes = all.logBytes();
@@ -217,7 +218,7 @@ final class SegmentFormat {
                 frame += Varint.readSigned(in);
                 into.addInLog(length, frame, (int) Varint.read(in));
             } else {
-                throw corrupt("a piece of the segment with id " + segment + " is in place " + where);
+                throw corrupt("segment ID " + segment + " has a piece with unknown location type " + where);
             }
         }
     }

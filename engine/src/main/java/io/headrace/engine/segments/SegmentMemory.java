@@ -2,27 +2,29 @@
 package io.headrace.engine.segments;
 
 /**
- * How much heap the segments of one partition may take, in bytes.
+ * Heap limits for the segments of one partition, in bytes.
  *
- * @param idle segments that nothing needs stay in memory up to this; beyond it they are rows
- * @param tied up to this, connections may bind writers and let reads wait: each such segment stays in memory
+ * @param idle the limit above which idle segments are evicted to rows
+ * @param tied the limit for bound writers, waiting reads and the segments they pin
  */
 public record SegmentMemory(long idle, long tied) {
-    /** About 32,768 segments, and 53,000 with a writer each, or one segment with 260,000 of them. */
+    /**
+     * Holds about 32,768 idle segments, plus 53,000 segments with one writer each or one segment with 260,000 writers.
+     */
     public static final SegmentMemory DEFAULT = new SegmentMemory(32L << 20, 64L << 20);
 
     public SegmentMemory {
         if (idle < 1 || tied < 1) {
-            throw new IllegalArgumentException("memory for segments must be at least 1, not " + idle + " and " + tied);
+            throw new IllegalArgumentException("segment memory limits must be positive, got " + idle + " and " + tied);
         }
     }
 
-    /** Shares a heap evenly between partitions: an eighth of it for idle segments, a quarter for tied ones. */
+    /** Divides a heap evenly among partitions, using an eighth for idle segments and a quarter for pinned ones. */
     public static SegmentMemory share(long heapBytes, int partitions) {
         return new SegmentMemory(Math.max(1, heapBytes / 8 / partitions), Math.max(1, heapBytes / 4 / partitions));
     }
 
-    /** Memory for this many idle segments of the usual size, for tests. */
+    /** Returns limits that fit the given number of typically sized idle segments. Intended for tests. */
     public static SegmentMemory ofIdle(int segments) {
         return new SegmentMemory(segments * HotSegments.SEGMENT_BYTES, DEFAULT.tied);
     }

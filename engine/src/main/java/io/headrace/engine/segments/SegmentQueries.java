@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-/** Answers queries about the length, times and event boundaries of a segment. */
+/** Executes queries for a segment's length, append times and event boundaries. */
 final class SegmentQueries {
     private SegmentQueries() {}
 
@@ -21,7 +21,7 @@ final class SegmentQueries {
                 offset < segment.length ? segment.times.millisOf(offset) : SegmentCommand.NO_VALUE);
     }
 
-    /** A stream is truncated where an event begins. */
+    /** Finds an event boundary. The start offset qualifies, because streams are truncated at event boundaries. */
     static SegmentReply eventFrom(Segment segment, SegmentCommand.GetEventFrom get) {
         return new SegmentReply.EventFrom(
                 get.offset() <= segment.startOffset

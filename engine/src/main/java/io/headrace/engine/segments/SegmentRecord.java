@@ -9,8 +9,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of a {@code segments} partition that carry no data of clients; see also {@link DataRecord}. Their
- * durable form is that of {@link RecordCodec}. Times are milliseconds since the Unix epoch.
+ * The metadata records of a {@code segments} partition, encoded by {@link RecordCodec}. Client data is logged as
+ * {@link DataRecord}s. Times are milliseconds since the Unix epoch.
  */
 sealed interface SegmentRecord
         permits SegmentRecord.Create,
@@ -27,21 +27,17 @@ sealed interface SegmentRecord
                 TierRecord {
     RecordCodec<SegmentRecord> CODEC = new RecordCodec<>(SegmentRecord.class);
 
-    /** Number of the segment that the record changes; for {@link Merge} the target; 0 for none. */
+    /** Returns the ID of the affected segment (the target of a {@link Merge}), or 0 if there is none. */
     default long segment() {
         return 0;
     }
 
-    /** Logs and applies this. */
+    /** Logs and applies this record. */
     default void logTo(Turn<SegmentCommand, SegmentReply> turn) {
         turn.log(CODEC.record(this));
     }
 
-    /**
-     * A segment begins.
-     *
-     * @param scaleType as in {@link SegmentCommand.Create}, like the two after it
-     */
+    /** Creates a segment. See {@link SegmentCommand.Create} for the scale type, target rate and rollover size. */
     @TypeId(1)
     record Create(
             long segment,
@@ -55,44 +51,44 @@ sealed interface SegmentRecord
         static final int MAX_NAME_BYTES = 0xFFFF;
     }
 
-    /** A table segment begins. */
+    /** Creates a table segment. */
     @TypeId(20)
     record CreateTable(long segment, long time, int keyLength, long rolloverBytes, String name)
             implements SegmentRecord {}
 
-    /** No more appends. */
+    /** Seals a segment against further appends. */
     @TypeId(4)
     record Seal(long segment, long time) implements SegmentRecord {}
 
-    /** Data below an offset goes. */
+    /** Drops the data before an offset. */
     @TypeId(5)
     record Truncate(long segment, long time, long offset) implements SegmentRecord {}
 
-    /** The segment ends. */
+    /** Deletes a segment. */
     @TypeId(6)
     record Delete(long segment, long time) implements SegmentRecord {}
 
-    /** The data of a source segment moves to the end of this one, and the source ends. */
+    /** Appends the source segment's data to the target and removes the source. */
     @TypeId(7)
     record Merge(long segment, long time, long source) implements SegmentRecord {}
 
-    /** An attribute gets a value, or none if that is {@link SegmentCommand#NO_VALUE}. */
+    /** Sets an attribute, or removes it if the value is {@link SegmentCommand#NO_VALUE}. */
     @TypeId(8)
     record SetAttribute(long segment, long time, long idHigh, long idLow, long value) implements SegmentRecord {}
 
-    /** The scaling policy changes. */
+    /** Updates the scaling policy. */
     @TypeId(9)
     record SetPolicy(long segment, long time, int scaleType, int targetRate) implements SegmentRecord {}
 
-    /** The segment takes only the writers of this mirror; null for all. */
+    /** Restricts writes to a mirror, or lifts the restriction if {@code mirror} is null. */
     @TypeId(11)
     record SetMirror(long segment, @Nullable UUID mirror) implements SegmentRecord {}
 
-    /** The data is gone, and the segment begins and ends at an offset beyond its former end. */
+    /** Drops all data and advances both the start offset and the length to an offset beyond the previous end. */
     @TypeId(12)
     record Skip(long segment, long time, long offset) implements SegmentRecord {}
 
-    /** How far a workflow has come with its calls to a slot; see {@link io.headrace.engine.calls.CallOrder}. */
+    /** Records the progress of a workflow's calls to a slot. See {@link io.headrace.engine.calls.CallOrder}. */
     @TypeId(10)
     record CallerProgress(int slot, int caller, long owner, Progress progress) implements SegmentRecord {}
 }

@@ -6,137 +6,135 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.UUID;
 
-/** What a {@code segments} partition answers to a {@link SegmentCommand}. */
+/** The reply to a {@link SegmentCommand}. */
 public sealed interface SegmentReply {
 
-    /** The answer of a table, be it success or refusal. */
+    /** Wraps the reply to a table command, whether successful or not. */
     record OfTable(TableReply reply) implements SegmentReply {}
 
-    /** To create, seal, truncate, delete, policy updates and appends at an offset. */
+    /** Acknowledges a create, seal, truncate, delete, policy update or append at an offset. */
     record Ok() implements SegmentReply {
         public static final Ok INSTANCE = new Ok();
     }
 
     /**
-     * To a writer's set-up.
+     * Acknowledges a writer setup.
      *
-     * @param lastEventNumber of this writer in this segment, or {@link SegmentCommand#NO_VALUE}
+     * @param lastEventNumber the writer's last event number in this segment, or {@link SegmentCommand#NO_VALUE}
      */
     record AppendReady(long lastEventNumber) implements SegmentReply {}
 
     /**
-     * An append is durable.
+     * Acknowledges that an append is durable.
      *
-     * @param previousEventNumber the writer's last number before this append, or {@link SegmentCommand#NO_VALUE}
-     * @param length of the segment right after this append
+     * @param previousEventNumber the writer's last event number before this append, or {@link SegmentCommand#NO_VALUE}
+     * @param length the segment length immediately after this append
      */
     record Appended(UUID writer, long eventNumber, long previousEventNumber, long length) implements SegmentReply {}
 
     /**
-     * To a read.
+     * The result of a read.
      *
-     * @param data starts exactly at the offset asked for; the receiver releases it
+     * @param data the bytes starting at the requested offset, which the receiver must release
      */
     record Data(ByteBuf data, boolean atTail, boolean endOfSegment) implements SegmentReply {}
 
     record Info(boolean sealed, long lastModifiedMillis, long length, long startOffset) implements SegmentReply {}
 
     /**
-     * Where the data begins that was appended at a time or later. The beginning of an append that is never behind such data, but
-     * may be some before it if the time is long ago; the segment's length if there is no such data.
+     * The offset of the first data appended at or after a time, or the segment length if there is no such data. The
+     * offset is an append boundary. It never skips matching data, but may include earlier data if the time is far in
+     * the past.
      *
-     * @param isEnd whether the segment is sealed and has no such data
+     * @param isEnd whether the segment is sealed and has no matching data
      */
     record OffsetAtTime(long offset, boolean isEnd) implements SegmentReply {}
 
     /**
-     * When a byte was appended.
+     * The append time of a byte.
      *
-     * @param millis a whole second, or the earliest one possible if that was long ago; {@link SegmentCommand#NO_VALUE} if there
-     *     is no byte yet
+     * @param millis the time rounded down to a second, or a lower bound for old data; {@link SegmentCommand#NO_VALUE}
+     *     if the byte has not been written yet
      */
     record TimeOfOffset(long millis) implements SegmentReply {}
 
-    /** Where an event begins; the segment's length if none is known to begin where it was asked for. */
+    /** The first known event boundary at or after the requested offset, or the segment length if none is known. */
     record EventFrom(long offset) implements SegmentReply {}
 
     /**
      * The result of one verification step.
      *
-     * @param segmentId with {@code offset}, the position of the next step; 0 at the end of the partition
-     * @param intactBytes match their checksums
-     * @param uncheckedBytes are readable, but were stored without checksums
-     * @param damagedBytes are corrupt or missing
+     * @param segmentId together with {@code offset}, the position of the next step; 0 at the end of the partition
+     * @param intactBytes the number of bytes with valid checksums
+     * @param uncheckedBytes the number of readable bytes stored without checksums
+     * @param damagedBytes the number of corrupt or missing bytes
      */
     record Verified(long segmentId, long offset, long intactBytes, long uncheckedBytes, long damagedBytes)
             implements SegmentReply {}
 
     /**
-     * The known damage of a partition.
+     * The known damaged ranges of a partition.
      *
-     * @param chunkBytes approximate amount of the partition's data in chunks
+     * @param chunkBytes the approximate size of the partition's data in chunks
      */
     record DamageList(List<DamagedRange> ranges, long chunkBytes) implements SegmentReply {}
 
     record Attribute(long value) implements SegmentReply {}
 
     /**
-     * To a compare-and-set.
+     * The result of a compare-and-set.
      *
-     * @param success false if the attribute did not have the expected value; also for a merge whose condition failed
+     * @param success false if the attribute did not have the expected value or a merge condition failed
      */
     record AttributeUpdated(boolean success) implements SegmentReply {}
 
     /**
-     * To a merge.
+     * The result of a merge.
      *
-     * @param lengths of the target after each merge, in request order
+     * @param lengths the target length after each merge, in request order
      */
     record Merged(List<Long> lengths) implements SegmentReply {}
 
-    /**
-     * To a {@link SegmentCommand.Called} that comes too late: its workflow has gone on, or has a newer owner. The command
-     * has no effect.
-     */
+    /** The {@link SegmentCommand.Called} was ignored because its workflow has advanced or has a newer owner. */
     record Outdated() implements SegmentReply {}
 
-    /** The command could not be executed. State is unchanged unless the command says otherwise. */
+    /** The command was rejected. State is unchanged unless the command documents otherwise. */
     sealed interface Refusal extends SegmentReply {}
 
-    /** The data at the offset of a read is corrupt or missing. */
+    /** The data at the read offset is corrupt or missing. */
     record Damaged(DamagedRange range) implements Refusal {}
 
     record AlreadyExists() implements Refusal {}
 
     /**
-     * Never created, deleted, or merged away.
+     * The segment was never created, or has been deleted or merged.
      *
-     * @param segment the one that is missing: of a merge it may be the source
+     * @param segment the name of the missing segment, which may be the source of a merge
      */
     record NoSuchSegment(String segment) implements Refusal {}
 
     record Sealed(String segment) implements Refusal {}
 
     /**
-     * The offset is outside of what the segment holds.
+     * The offset is outside the segment's data range.
      *
-     * @param startOffset of the segment
+     * @param startOffset the segment's start offset
      */
     record Truncated(long startOffset) implements Refusal {}
 
-    /** The length was not the expected one; the writer's last number is unchanged. */
+    /** The segment length did not match the expected length. The writer's last event number is unchanged. */
     record ConditionFailed(UUID writer, long eventNumber) implements Refusal {}
 
-    /** The writer is bound to another connection, or the number is not above its last one. */
+    /** The writer is not bound to this connection, or the event number does not exceed the writer's last one. */
     record InvalidEventNumber(UUID writer, long eventNumber) implements Refusal {}
 
-    /** The segment is mirrored, and this does not come from its mirror: try again when it is released. */
+    /** The segment is mirrored and the command did not come from its mirror. Retry after the segment is released. */
     record Mirrored(String segment) implements Refusal {}
 
     /**
      * The command is invalid.
      *
-     * @param message what was wrong and what to do, for people
+     * @param message a human-readable description of the problem and the remedy
      */
     record BadArgument(String message) implements Refusal {}
 }

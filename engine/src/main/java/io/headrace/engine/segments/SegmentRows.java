@@ -13,16 +13,15 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores segments as rows. Durable format, beside the rows of tables (maps 2 and up), of attributes (maps with the highest
- * bit set and the segment's number below it, ids of 16 bytes, values i64), and of {@linkplain PieceRows pieces}; numbers
- * are big-endian:
+ * Stores segments as rows. Other maps hold table entries (maps 2 and up), attributes (the segment ID with the highest
+ * bit set; 16-byte keys, i64 values) and {@linkplain PieceRows pieces}. Durable format, with big-endian numbers:
  *
  * <pre>
- * map 0                   UTF-8 bytes of the name -> i64 number of the segment
- * map 1                   i64 number of the segment -> the segment, see {@link SegmentFormat}
- * the highest bit alone   i64 number of the segment -> u8 marks, unless there are none: what an owner that begins looks for
- *                         (bit 0 data in the log, bit 1 begins with several pieces in chunks, bit 2 transient, bit 3 with a scaling
- *                         policy and not sealed)
+ * map 0      UTF-8 segment name -> i64 segment ID
+ * map 1      i64 segment ID -> segment, see {@link SegmentFormat}
+ * map 2^63   i64 segment ID -> u8 marks, omitted if 0; scanned by a new owner to find pending work
+ *            (bit 0 data in the log, bit 1 starts with several pieces in chunks, bit 2 transient,
+ *            bit 3 unsealed with a scaling policy)
  * </pre>
  */
 public final class SegmentRows {
@@ -48,7 +47,7 @@ public final class SegmentRows {
         this.pieces = new PieceRows(state);
     }
 
-    /** Number of the segment with this name; 0 if there are no rows of it. */
+    /** Returns the ID of the named segment, or 0 if it has no rows. */
     long find(String name) {
         byte[] id = names.get(key(name));
         return id == null ? 0 : ByteBuffer.wrap(id).getLong();
@@ -64,10 +63,10 @@ public final class SegmentRows {
     }
 
     /**
-     * A segment from its rows; null if it has none.
+     * Reads a segment from its rows, or returns null if it has none.
      *
-     * @throws io.headrace.engine.state.NotInMemory if rows are missing, or if there are too many for one turn: then some
-     *     have been read, and the next call goes on from there
+     * @throws io.headrace.engine.state.NotInMemory if rows are not loaded, or if there are too many for one turn, in
+     *     which case the next call resumes reading
      */
     @Nullable
     Segment read(long id) {
@@ -80,8 +79,7 @@ public final class SegmentRows {
         try {
             segment = SegmentFormat.readRow(id, Unpooled.wrappedBuffer(row), state, pieces.read(id, row));
         } catch (IndexOutOfBoundsException | IllegalStateException e) {
-            throw new LogException(
-                    LogException.Kind.CORRUPT, "the row of the segment with id " + id + " cannot be used: " + e, e);
+            throw new LogException(LogException.Kind.CORRUPT, "row for segment ID " + id + " is corrupt: " + e, e);
         }
         segment.stored = true;
         segment.marks = marksOf(segment);
@@ -89,19 +87,19 @@ public final class SegmentRows {
     }
 
     /**
-     * Brings some rows of a segment's pieces up to date; {@link #write} does the rest.
+     * Writes some of a segment's dirty pages; {@link #write} writes the rest.
      *
-     * @param most no further row is begun after this many bytes
-     * @return how many bytes were written
+     * @param most the number of bytes after which no further page is written
+     * @return the number of bytes written
      */
     int writePieces(Segment segment, int most) {
         return pieces.write(segment, most);
     }
 
     /**
-     * Brings the rows of a segment up to date.
+     * Writes all of a segment's outdated rows.
      *
-     * @return how many bytes were written, without those of its pieces
+     * @return the number of bytes written, excluding pages
      */
     int write(Segment segment) {
         pieces.write(segment, Integer.MAX_VALUE);
@@ -124,13 +122,13 @@ public final class SegmentRows {
         return scratch.readableBytes();
     }
 
-    /** Frees the name of a segment. The next {@link #write} stores its new name. */
+    /** Removes a segment's name mapping. The next {@link #write} stores its new name. */
     void removeName(Segment segment) {
         names.remove(key(segment.name));
         segment.stored = false;
     }
 
-    /** A segment ends. */
+    /** Removes all rows of a segment. */
     void remove(Segment segment) {
         if (segment.stored) {
             byte[] key = key(segment.id);
@@ -145,17 +143,17 @@ public final class SegmentRows {
     }
 
     /**
-     * What {@link #nextMarked} has found.
+     * The result of {@link #nextMarked}.
      *
-     * @param segment its number; 0 if none has been found yet
-     * @param next the number to go on from; 0 if there are no more
+     * @param segment the matching segment ID, or 0 if none was found yet
+     * @param next the ID at which to resume, or 0 if the scan is complete
      */
     record Marked(long segment, long next) {}
 
     /**
-     * Looks for the next segment that has at least one of the wanted marks, among a bounded number of rows.
+     * Scans a bounded number of rows for the next segment with any of the given marks.
      *
-     * @param from the lowest number that it may have
+     * @param from the lowest segment ID to consider
      */
     Marked nextMarked(long from, int wanted) {
         try (ByteScan scan = marks.scan(key(from))) {
@@ -174,7 +172,7 @@ public final class SegmentRows {
         }
     }
 
-    /** The lowest number above {@code id} of a segment that has a row; 0 if there is none. */
+    /** Returns the lowest stored segment ID greater than {@code id}, or 0 if there is none. */
     public long nextId(long id) {
         try (ByteScan scan = segments.scan(key(id + 1))) {
             return scan.next() ? ByteBuffer.wrap(scan.key()).getLong() : 0;

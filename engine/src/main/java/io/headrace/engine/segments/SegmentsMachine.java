@@ -21,18 +21,19 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes {@link SegmentCommand}s. The data of segments is not copied out of the log: the state knows the frame and
- * position of each piece, and reads are answered from frames. Table segments keep their entries in the state instead.
+ * Executes {@link SegmentCommand}s. Segment data is not copied out of the log: the state records the frame and position
+ * of each piece, and reads are served from frames. Table segments store their entries in the state instead.
  *
- * <p>A reply is held only as long as needed. A reply about a segment waits for the last change of that segment; data waits
- * for the frames that it stands in. The answer that a segment is missing, or exists already, waits until the log confirms
- * that this owner has not been replaced: a client gives up data on the first, and a workflow goes on at the second.
+ * <p>Replies are held no longer than necessary. A reply about a segment waits for that segment's last change to commit,
+ * and a read waits for the frames that contain its data. {@code NoSuchSegment} and {@code AlreadyExists} wait until the
+ * log confirms that this owner has not been replaced, because clients discard data on the first and workflows advance
+ * on the second.
  */
 public final class SegmentsMachine implements StateMachine<SegmentCommand, SegmentReply> {
-    /** Segments that one command considers for eviction at most. */
+    /** Maximum number of segments considered for eviction per command. */
     private static final int SEGMENTS_PER_COMMAND = 16;
 
-    /** The same for a tick. */
+    /** Maximum number of segments considered for eviction per tick. */
     private static final int SEGMENTS_PER_TICK = 2_048;
 
     private final CommandTable<SegmentCommand, SegmentReply, Turn<SegmentCommand, SegmentReply>> commands =
@@ -46,21 +47,23 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     private final Appends appends;
     private final TableSegments tables;
 
-    /** A machine that reports no loads and has no long-term storage. */
+    /** Creates a state machine without load reporting or long-term storage. */
     public SegmentsMachine(ByteBufAllocator allocator) {
         this(allocator, LoadOptions.DEFAULT, LoadReports.NONE, null);
     }
 
-    /** A machine with {@link SegmentMemory#DEFAULT}. */
+    /** Creates a state machine with {@link SegmentMemory#DEFAULT}. */
     public SegmentsMachine(ByteBufAllocator allocator, LoadOptions options, LoadReports reports, @Nullable Tier tier) {
         this(allocator, options, reports, tier, SegmentMemory.DEFAULT);
     }
 
     /**
-     * @param allocator of read replies that are copies
-     * @param reports receives the loads of segments with a scaling policy
-     * @param tier where data goes from the log; null to leave it there
-     * @param memory for segments
+     * Creates a state machine.
+     *
+     * @param allocator allocates buffers for read replies that require a copy
+     * @param reports receives load reports for segments with a scaling policy
+     * @param tier the long-term storage to flush to, or null to keep all data in the log
+     * @param memory the heap limits for segments
      */
     public SegmentsMachine(
             ByteBufAllocator allocator,
@@ -83,7 +86,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     public void execute(
             SegmentCommand command, ReplyTo<? super SegmentReply> replyTo, Turn<SegmentCommand, SegmentReply> turn) {
         state.trim(SEGMENTS_PER_COMMAND, turn.committedFrame());
-        // The mirror seals and truncates by workflows, whose commands come as SegmentCommand.Called.
+        // The mirror seals and truncates through workflows, whose commands are wrapped and bypass this check.
         if (command instanceof SegmentCommand.Seal || command instanceof SegmentCommand.Truncate) {
             Segment segment = state.find(command.segment());
             if (segment != null && segment.mirror != null && !segment.sealed) {
@@ -152,7 +155,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
                 SegmentCommand.Verify.class,
                 tiering != null
                         ? tiering::verify
-                        : (verify, replyTo, turn) -> replyTo.lost("there is no long-term storage"));
+                        : (verify, replyTo, turn) -> replyTo.lost("no long-term storage is configured"));
         commands.put(OwnCommand.Forget.class, (forget, replyTo, turn) -> disconnect(forget.connection(), turn));
         commands.put(OwnCommand.StorageAnswered.class, (answered, replyTo, turn) -> {
             if (tiering != null) {
@@ -173,14 +176,14 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         commands.check();
     }
 
-    /** The segments that a command is for. */
+    /** The kind of segment that a command applies to. */
     private enum Kind {
         ANY,
         BYTES,
         TABLE
     }
 
-    /** Executes commands of one type on a segment that exists. */
+    /** Executes commands of one type on an existing segment. */
     @FunctionalInterface
     private interface SegmentHandler<C> {
         void execute(
@@ -214,7 +217,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
                         turn.replyAfter(segment.changedIn, replyTo, query.apply(segment, command)));
     }
 
-    /** Adds a command that sealed segments refuse. */
+    /** Registers a handler for a command that is rejected on sealed segments. */
     private <C extends SegmentCommand> void putChange(Class<C> type, Kind kind, SegmentHandler<C> handler) {
         put(type, kind, (segment, command, replyTo, turn) -> {
             if (segment.sealed) {
@@ -235,8 +238,8 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     }
 
     /**
-     * Executes a read inside the turn of another command. If it misses rows or fails, it gets a turn of its own, where a
-     * failure harms no other command.
+     * Executes a read within another command's turn. If the read needs unloaded rows or fails, it is retried in a
+     * separate turn, where a failure cannot affect other commands.
      */
     private void executeOrLater(
             SegmentCommand command, ReplyTo<? super SegmentReply> replyTo, Turn<SegmentCommand, SegmentReply> turn) {
@@ -247,7 +250,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         }
     }
 
-    /** Begins a review of all segments that have one of the given marks. */
+    /** Starts a scan of all segments that have any of the given marks. */
     private void review(int marks, Turn<SegmentCommand, SegmentReply> turn) {
         turn.executeLater(new OwnCommand.Review(1, marks, state.changed().last()), ReplyTo.none());
     }
@@ -261,7 +264,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         SegmentRows.Marked marked = state.rows().nextMarked(review.from(), review.marks());
         Segment segment = marked.segment() == 0 ? null : state.find(marked.segment());
         if (segment == null) {
-            // It may have ended since it was marked.
+            // The segment may have been removed since it was marked.
         } else if (review.marks() == SegmentRows.MEASURED) {
             loads.reportIfInherited(segment, turn);
         } else if (segment.isTransient && (segment.attached == null || segment.attached.owner == null)) {
@@ -276,7 +279,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         }
     }
 
-    /** Executes a command of a workflow, unless the workflow has gone on. */
+    /** Executes a workflow command unless it is stale. */
     private void called(
             SegmentCommand.Called called,
             ReplyTo<? super SegmentReply> replyTo,
@@ -291,12 +294,11 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
             merges.need(called.command());
             new SegmentRecord.CallerProgress(slot, stamp.caller(), stamp.owner(), stamp.progress()).logTo(turn);
         }
-        // Nothing may be evicted in between: the segments that the command needs were brought into memory before the
-        // record was logged.
+        // Skip eviction here, so that the segments loaded before the record was logged stay in memory.
         commands.execute(called.command(), replyTo, new ConfirmedTurn<>(turn));
     }
 
-    /** Whether an earlier command of the workflow would spoil the effect of this one if it arrived afterwards. */
+    /** Returns whether a delayed earlier command from the same workflow could undo this one. */
     private static boolean replaces(SegmentCommand command) {
         return command instanceof SegmentCommand.Delete
                 || command instanceof SegmentCommand.Merge
@@ -381,7 +383,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         return true;
     }
 
-    /** Whether a segment of this name may be created; if not, says why. */
+    /** Returns whether a segment with this name can be created. If not, sends the rejection. */
     static boolean isFree(
             String name,
             SegmentsState state,
@@ -395,8 +397,8 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         if (nameBytes == 0 || nameBytes > SegmentRecord.Create.MAX_NAME_BYTES) {
             turn.reply(
                     replyTo,
-                    new SegmentReply.BadArgument("a segment's name has 1 to " + SegmentRecord.Create.MAX_NAME_BYTES
-                            + " bytes, not " + nameBytes));
+                    new SegmentReply.BadArgument("segment name must be between 1 and "
+                            + SegmentRecord.Create.MAX_NAME_BYTES + " bytes, got " + nameBytes));
             return false;
         }
         return true;
@@ -424,14 +426,14 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         }
     }
 
-    /** No waiting read is woken: it waits at or beyond the end, where truncation never reaches. */
+    /** Truncates a segment. Waiting reads are unaffected, because their offsets are at or beyond the end. */
     private static void truncate(
             Segment segment,
             SegmentCommand.Truncate command,
             ReplyTo<? super SegmentReply> replyTo,
             Turn<SegmentCommand, SegmentReply> turn) {
         if (SegmentName.isTransactionSegment(segment.name)) {
-            // It could not be merged any more, and its stream would try to commit it for ever.
+            // A truncated segment cannot be merged, so the stream would retry the commit indefinitely.
             String refusal = "segment " + segment.name + " cannot be truncated: abort its transaction instead";
             turn.reply(replyTo, new SegmentReply.BadArgument(refusal));
             return;
@@ -471,7 +473,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
             Turn<SegmentCommand, SegmentReply> turn) {
         if (command.mirror().equals(segment.mirror)) {
             new SegmentRecord.SetMirror(segment.id, null).logTo(turn);
-            // What was reported of its load before counted for nothing.
+            // Load reports were ignored while the segment was mirrored.
             loads.policySet(segment, turn.now());
         }
         turn.replyAfter(segment.changedIn, replyTo, SegmentReply.Ok.INSTANCE);
@@ -524,8 +526,8 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     }
 
     /**
-     * Begins to look after what former owners have left: data in the log goes to long-term storage, and transient segments
-     * are deleted, since their connections ended with their owners.
+     * Resumes work left by previous owners: flushes log data to long-term storage, and deletes transient segments,
+     * whose connections did not survive the owner change.
      */
     @Override
     public void recovered(Turn<SegmentCommand, SegmentReply> turn) {
@@ -571,27 +573,30 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         return state;
     }
 
-    /** Number of segments that are in memory. */
+    /** Returns the number of segments in memory. */
     public int hotSegments() {
         return state.hotCount();
     }
 
-    /** Number of segments, transient ones included. Loop only, like the queries below; none of them costs more than a field. */
+    /**
+     * Returns the number of segments, including transient ones. This and the following accessors run in constant time
+     * and must be called on the event loop.
+     */
     public long segmentCount() {
         return state.count();
     }
 
-    /** Bytes of data that can be read, over all segments. */
+    /** Returns the total number of readable bytes across all segments. */
     public long dataBytes() {
         return state.bytes();
     }
 
-    /** Number of segments whose load is measured: those with a scaling policy that were written to of late. */
+    /** Returns the number of segments whose load is being measured: recently written segments with a scaling policy. */
     public int measuredSegments() {
         return loads.count();
     }
 
-    /** Number of reads that wait for data. */
+    /** Returns the number of reads waiting for data. */
     public int waitingReads() {
         return connections.waitingReads();
     }

@@ -10,15 +10,15 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * Repairs the state of a partition that does not serve. Nothing is logged: the caller stores the result as a checkpoint.
+ * Repairs the state of an offline partition. Nothing is logged: the caller stores the result as a checkpoint.
  *
- * <p>Lost bytes keep their offsets. They are assigned to chunks that do not exist, so readers get the same error, and operators the same
- * remedy, as for any missing chunk.
+ * <p>Lost bytes keep their offsets. They are assigned to nonexistent chunks, so readers get the same error, and
+ * operators the same remedy, as for any missing chunk.
  *
- * <p>A method that throws {@link io.headrace.engine.state.NotInMemory} can be called again once the rows are loaded.
+ * <p>A method that throws {@link io.headrace.engine.state.NotInMemory} can be retried once the rows are loaded.
  */
 public final class SegmentsRepair {
-    /** Part of the name of a segment that no stream refers to any more. As a suffix it does not change the slot. */
+    /** Appended to the name of a segment that no stream references. A suffix does not change the segment's slot. */
     private static final String ORPHAN_SUFFIX = "#orphaned.";
 
     private final SegmentsState state;
@@ -28,10 +28,10 @@ public final class SegmentsRepair {
     private long newestChangeMillis;
 
     /**
-     * Starts the repair of a restored machine.
+     * Starts repairing a restored state machine.
      *
-     * @param epoch in which the result is stored
-     * @param findings receives the name of a segment and a description of each loss or change
+     * @param epoch the epoch in which the result is stored
+     * @param findings receives the segment name and a description of each loss or change
      */
     public SegmentsRepair(SegmentsMachine machine, long epoch, long nowMillis, BiConsumer<String, String> findings) {
         this.state = machine.state();
@@ -42,9 +42,9 @@ public final class SegmentsRepair {
     }
 
     /**
-     * Returns the directory of the partition's chunks.
+     * Returns the partition's chunk directory.
      *
-     * @param tag random; used, with {@code identity}, if the state does not name a storage yet
+     * @param tag a random tag, recorded together with {@code identity} if the state has no storage yet
      */
     public String attachStorage(String partition, String identity, long tag) {
         if (state.chunks().storage().isEmpty()) {
@@ -53,18 +53,24 @@ public final class SegmentsRepair {
         return state.chunks().directory(partition);
     }
 
-    /** The number of the next segment after {@code id}, or 0 at the end. Start with 0. */
+    /** Returns the next segment ID after {@code id}, or 0 at the end. Pass 0 to start. */
     public long nextSegment(long id) {
         state.trimAll();
         return state.rows().nextId(id);
     }
 
-    /** The latest modification among the segments passed to {@link #discardLog}, in milliseconds since 1970; 0 if there were none. */
+    /**
+     * Returns the latest modification time of the segments passed to {@link #discardLog}, in epoch milliseconds, or 0
+     * if there were none.
+     */
     public long newestChangeMillis() {
         return newestChangeMillis;
     }
 
-    /** Renames a segment that stream metadata does not know, so that a later segment of that name does not inherit its data. */
+    /**
+     * Renames a segment that is absent from the stream metadata, so that a later segment with the same name does not
+     * inherit its data.
+     */
     public void setAsideIf(long id, Predicate<String> isOrphan) {
         Segment segment = Objects.requireNonNull(state.find(id));
         if (segment.name.contains(ORPHAN_SUFFIX) || !isOrphan.test(segment.name)) {
@@ -72,7 +78,7 @@ public final class SegmentsRepair {
         }
         long bytes = segment.table == null ? segment.length - segment.startOffset : segment.table.length();
         if (bytes > 0) {
-            findings.accept(segment.name, bytes + " bytes are lost: stream metadata does not know this segment");
+            findings.accept(segment.name, bytes + " bytes are lost: the segment is not in the stream metadata");
         }
         segment.sealed = true;
         state.damage().remove(id, 0, Long.MAX_VALUE);
@@ -80,9 +86,9 @@ public final class SegmentsRepair {
     }
 
     /**
-     * Marks the bytes of a segment as lost that are in the log or in missing chunks.
+     * Marks a segment's bytes as lost if they are in the log or in missing chunks.
      *
-     * @param isStored whether the partition's directory has a chunk of that name
+     * @param isStored tests whether a chunk name exists in the partition's directory
      */
     public void discardLog(long id, Predicate<String> isStored) {
         Segment segment = Objects.requireNonNull(state.find(id));
@@ -126,9 +132,10 @@ public final class SegmentsRepair {
     }
 
     /**
-     * Brings a segment into line with its stream, whose partition may have been restored to an earlier or later time.
+     * Reconciles a segment with its stream, whose partition may have been restored to an earlier or later time.
      *
-     * @param mayReopen whether the stream's metadata went back in time; otherwise a client has sealed the segment
+     * @param mayReopen whether the stream metadata was rolled back; if not, an unexpected seal came from a client and
+     *     is kept
      */
     public void reconcile(ExpectedSegment expected, boolean mayReopen) {
         Segment segment = state.find(expected.name());
@@ -158,7 +165,7 @@ public final class SegmentsRepair {
         } else if (expected.sealing() == ExpectedSegment.Sealing.OPEN && segment.sealed && mayReopen) {
             segment.sealed = false;
             state.changed().add(segment);
-            findings.accept(segment.name, "reopened: stream metadata does not know that it was sealed");
+            findings.accept(segment.name, "reopened: the segment is not sealed in the stream metadata");
         }
         state.trimAll();
     }
@@ -195,7 +202,7 @@ public final class SegmentsRepair {
         if (from >= to) {
             return;
         }
-        // An orphan has no readers and was reported as a whole, so there is nothing left to decide.
+        // An orphan has no readers and was already reported in full, so it needs no operator action.
         boolean isOrphan = segment.name.contains(ORPHAN_SUFFIX);
         state.repair(new TierRecord.DamageRecorded(new DamagedRange(
                 segment.id,

@@ -18,12 +18,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The durable state of a {@code segments} partition. {@link #apply} is the only way to change it while it serves. */
+/**
+ * The durable state of a {@code segments} partition. While the partition is online, only {@link #apply} modifies it.
+ */
 public final class SegmentsState {
-    /**
-     * Most bytes that a piece in the log costs beside its data, in memory and in the log itself: it may be alone in its
-     * frame.
-     */
+    /** Maximum overhead in bytes of a log extent, in memory and in the log, assuming one extent per frame. */
     private static final int PIECE_BYTES = 256;
 
     private final TypeTable<SegmentRecord, Change<SegmentRecord>> changes = new TypeTable<>(SegmentRecord.class);
@@ -36,12 +35,15 @@ public final class SegmentsState {
     private final HotSegments hot;
 
     /**
-     * Names that no segment has: the present command has looked for them, or has ended their segments. Once it has logged
-     * something it must get the same answer without waiting, though the rows behind that answer may have left memory.
+     * Segment names that the current command has found missing or has removed. Once a command has logged a record,
+     * repeated lookups must succeed without waiting, even if the underlying rows have been evicted.
      */
     private final Set<String> absent = new HashSet<>();
 
-    /** Where an append began whose parts have been applied, but not its last record, which has the time; -1 if there is none. */
+    /**
+     * Start offset of a split append whose final record, which carries the time, is not applied yet; -1 if there is
+     * none.
+     */
     private long begun = -1;
 
     private long nextId = 1;
@@ -50,17 +52,20 @@ public final class SegmentsState {
     private long logBytes;
     private long appendedBytes;
 
-    /** @param hotBytes bytes of memory beyond which segments that nothing needs are evicted */
+    /**
+     * Creates an empty state.
+     *
+     * @param hotBytes the cache size in bytes above which idle segments are evicted
+     */
     public SegmentsState(long hotBytes) {
         this.hot = new HotSegments(rows, chunks, hotBytes);
         addChanges();
     }
 
     /**
-     * Finds a segment by its name; null if there is none.
+     * Returns the named segment, or null if it does not exist.
      *
-     * @throws io.headrace.engine.state.NotInMemory if its rows are not in memory; likewise the other methods that find
-     *     segments
+     * @throws io.headrace.engine.state.NotInMemory if its rows are not in memory, as do the other lookup methods
      */
     @Nullable
     public Segment find(String name) {
@@ -91,13 +96,13 @@ public final class SegmentsState {
         return segment;
     }
 
-    /** A segment that is in memory; null if it is not, or does not exist. */
+    /** Returns a cached segment, or null if it is not in memory or does not exist. */
     @Nullable
     public Segment hot(long id) {
         return hot.find(id);
     }
 
-    /** Makes sure that all of these names can be looked up without waiting, also those that no segment has. */
+    /** Throws {@link NotInMemory} unless all names, including nonexistent ones, can be looked up without waiting. */
     public void need(Collection<String> names) {
         List<RowRead> missing = new ArrayList<>();
         for (String name : names) {
@@ -112,20 +117,20 @@ public final class SegmentsState {
         }
     }
 
-    /** Evicts segments if there are too many, see {@link HotSegments#trim}. */
+    /** Evicts segments if the cache is over capacity. See {@link HotSegments#trim}. */
     void trim(int maxSegments, long committedFrame) {
         absent.clear();
         hot.trim(maxSegments, committedFrame);
     }
 
-    /** The same during recovery, when all that has been applied is committed and no segment is in use. */
+    /** Evicts segments during recovery, when all applied records are committed and no segment is in use. */
     void trimAll() {
         absent.clear();
-        // Twice each: the first look may only find that a segment has been used.
+        // Allow two passes, because the first may only clear a segment's access flag.
         hot.trim(2 * hot.count(), Long.MAX_VALUE);
     }
 
-    /** Segments that are newer than their rows. */
+    /** Returns the segments that are newer than their rows. */
     public ChangedSegments changed() {
         return hot.changed();
     }
@@ -142,62 +147,62 @@ public final class SegmentsState {
         return count;
     }
 
-    /** About how many segments that nothing needs stay in memory. */
+    /** Returns the approximate number of idle segments that fit in the cache. */
     public int hotCapacity() {
         return hot.capacity();
     }
 
-    /** Segments that are in memory. */
+    /** Returns the number of segments in memory. */
     int hotCount() {
         return hot.count();
     }
 
-    /** Bytes of data that can be read. */
+    /** Returns the total number of readable bytes. */
     public long bytes() {
         return bytes;
     }
 
-    /** Number that the next segment gets. */
+    /** Returns the ID to assign to the next segment. */
     long nextId() {
         return nextId;
     }
 
-    /** All rows: segments, chunks, the entries of tables, and the attributes and pieces of segments that have many. */
+    /** Returns all rows: segments, chunks, table entries, and attributes and pieces that are not stored inline. */
     LayeredState keyed() {
         return keyed;
     }
 
-    /** How far workflows have come. */
+    /** Returns the progress of workflow calls. */
     CallOrder calls() {
         return calls;
     }
 
-    /** What is in long-term storage. */
+    /** Returns the metadata of the chunks in long-term storage. */
     public Chunks chunks() {
         return chunks;
     }
 
-    /** The known damage in long-term storage. */
+    /** Returns the known damaged ranges in long-term storage. */
     public DamageTable damage() {
         return damage;
     }
 
-    /** Bytes of data that are in the log only. */
+    /** Returns the number of data bytes stored only in the log. */
     public long logBytes() {
         return logBytes;
     }
 
-    /** Bytes in the log as the bound on them counts: {@link #logBytes} and 256 more for each piece. */
+    /** Returns the backlog size that limits apply to: {@link #logBytes} plus 256 bytes per piece. */
     public long countedLogBytes() {
         return logBytes + countedPieces();
     }
 
-    /** What the pieces in the log count beside their data, in bytes. */
+    /** Returns the total overhead of the log extents in bytes, excluding their data. */
     public long countedPieces() {
         return PIECE_BYTES * frames.extents();
     }
 
-    /** Bytes that have been appended to all segments since this owner began to recover: how far the log has moved on. */
+    /** Returns the bytes appended to all segments since this owner started recovery, as a measure of log growth. */
     public long appendedBytes() {
         return appendedBytes;
     }
@@ -206,7 +211,7 @@ public final class SegmentsState {
         logBytes += by;
     }
 
-    /** One extent less is in {@code frame}. */
+    /** Decrements the extent count of {@code frame}. */
     void frameUnused(long frame) {
         frames.remove(frame);
     }
@@ -215,7 +220,10 @@ public final class SegmentsState {
         return frames.oldest();
     }
 
-    /** Makes sure that the segments that a record changes can be found without waiting, see {@code StateMachine#need}. */
+    /**
+     * Throws {@link NotInMemory} unless the rows of the segments that a record changes are in memory. See
+     * {@link io.headrace.engine.partition.StateMachine#need}.
+     */
     public void need(int type, ByteBuf body) {
         List<RowRead> missing = new ArrayList<>();
         if (hasData(type)) {
@@ -241,7 +249,7 @@ public final class SegmentsState {
         };
     }
 
-    /** @param id of a segment; one that is created later has no row, and 0 is none */
+    /** @param id the segment ID; ignored if 0 or not created yet */
     private void need(long id, List<RowRead> missing) {
         if (id > 0 && id < nextId && hot.find(id) == null) {
             try {
@@ -284,13 +292,13 @@ public final class SegmentsState {
         }
     }
 
-    /** Applies records of one type that stand in a frame. */
+    /** Applies logged records of one type. */
     @FunctionalInterface
     interface Change<R> {
         void apply(R record, long frame);
     }
 
-    /** Adds the way to apply one type of record. */
+    /** Registers the handler for a record type. */
     public <R extends SegmentRecord> void add(Class<R> type, Change<R> change) {
         changes.put(type, (record, frame) -> change.apply(type.cast(record), frame));
     }
@@ -351,7 +359,7 @@ public final class SegmentsState {
         if (table == null) {
             throw new LogException(
                     LogException.Kind.CORRUPT,
-                    "frame " + frame + " changes the segment with id " + segment.id + " as a table, which it is not");
+                    "frame " + frame + " has a table update for segment ID " + segment.id + ", which is not a table");
         }
         segment.lastModifiedMillis = body.readLong();
         table.apply(type, body);
@@ -398,8 +406,8 @@ public final class SegmentsState {
             target.length += source.length;
             target.logBytes += source.logBytes;
             target.lastModifiedMillis = record.time();
-            // Most transactions are merged while all their data is in the log. This spares them a look at all open
-            // chunks.
+            // Most transactions are merged before any of their data is flushed, so avoid scanning all open chunks for
+            // them.
             if (source.logBytes < source.length - source.startOffset) {
                 chunks.merged(source, target);
             }
@@ -440,14 +448,14 @@ public final class SegmentsState {
         if (segment == null) {
             throw new LogException(
                     LogException.Kind.CORRUPT,
-                    "frame " + frame + " changes the segment with id " + id + ", which does not exist");
+                    "frame " + frame + " modifies segment ID " + id + ", which does not exist");
         }
         segment.changedIn = frame;
         hot.change(segment);
         return segment;
     }
 
-    /** Applies a record that is not in the log. Only for {@link SegmentsRepair}, like the next two methods. */
+    /** Applies a record without logging it. This and the next two methods are used only by {@link SegmentsRepair}. */
     void repair(SegmentRecord record) {
         changes.get(record).apply(record, 0);
     }
@@ -460,7 +468,7 @@ public final class SegmentsState {
         hot.change(segment);
     }
 
-    /** Appends the whole of a chunk to a segment. */
+    /** Appends an entire chunk to a segment. */
     void extend(Segment segment, Chunk chunk) {
         segment.extentsToAdd().addInChunk(segment.length, chunk.number, 0);
         segment.times.add(segment.length, segment.lastModifiedMillis);
@@ -489,8 +497,8 @@ public final class SegmentsState {
     }
 
     /**
-     * Restores the totals over all segments from a snapshot. Like all {@code restore} methods only for a state to which
-     * nothing has been applied.
+     * Restores the partition totals from a snapshot. Like all {@code restore} methods, must be called before any record
+     * is applied.
      */
     void restore(long segments, long dataBytes, long dataBytesInLog) {
         count = segments;

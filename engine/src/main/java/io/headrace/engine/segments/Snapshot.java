@@ -13,23 +13,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Durable format of a snapshot: all state that is not in rows. {@code var} is an unsigned {@link Varint}; a
- * fixed number is big-endian.
+ * Encodes and decodes a snapshot, which contains all state that is not in rows. In the durable format below,
+ * {@code var} is an unsigned {@link Varint} and fixed-width numbers are big-endian.
  *
  * <pre>
- * snapshot   u8 version | var next segment id
- *            var length and UTF-8 bytes of the storage's identity | i64 tag | var next chunk number
- *            var count of all chunks | var count of chunks that may grow | these, in ascending order of number
- *            var join count | joins in ascending order of number
- *            var segment count | var bytes of data | var bytes of data in the log
- *            var count of frames in use | per frame, in ascending order: var frame - frame before | var extents in it
- *            var mark count | per mark of {@link io.headrace.engine.calls.CallOrder}, in its order: var slot | var caller
+ * snapshot   u8 version | var next segment ID
+ *            var length and UTF-8 bytes of the storage identity | i64 tag | var next chunk number
+ *            var total chunk count | var growing chunk count | growing chunks, ascending by number
+ *            var join count | joins, ascending by number
+ *            var segment count | var data bytes | var data bytes in the log
+ *            var referenced frame count | per frame, ascending: var frame - previous frame | var extent count
+ *            var entry count | per {@link io.headrace.engine.calls.CallOrder} entry, in order: var slot | var caller
  *            | var owner | var issued | var open count | per open number: var issued - number
- *            since version 2: var number of the first chunk with checksums | var count of damaged ranges | these
- * range      var number of the segment | its name | var from | var to | var resume offset | u8 skipped | cause;
- *            texts like the identity
- * chunk      var number - number before | var epoch | var length | var number of the segment
- * join       var number - number before | var epoch | var number of the segment, 0 if it has ended
+ *            since version 2: var number of the first chunk with checksums | var damaged range count | ranges
+ * range      var segment ID | segment name | var from | var to | var resume offset | u8 skipped | cause;
+ *            strings are encoded like the storage identity
+ * chunk      var number - previous number | var epoch | var length | var segment ID
+ * join       var number - previous number | var epoch | var segment ID, 0 if removed
  *            var source count | per source: var number | var length
  * </pre>
  */
@@ -38,7 +38,7 @@ final class Snapshot {
 
     private Snapshot() {}
 
-    /** Writes a state whose rows are up to date. */
+    /** Writes a snapshot. The state's rows must be up to date. */
     static void write(SegmentsState state, ByteBuf out) {
         out.writeByte(VERSION);
         Varint.write(out, state.nextId());
@@ -108,11 +108,11 @@ final class Snapshot {
         }
     }
 
-    /** Fills an empty state from a snapshot; fails if the bytes are not a whole snapshot of a known version. */
+    /** Restores a snapshot into an empty state. Fails if the snapshot is malformed or has an unsupported version. */
     static void read(ByteBuf in, SegmentsState state) {
         int version = in.readUnsignedByte();
         if (version < 1 || version > VERSION) {
-            throw corrupt("its version is " + version + ", this program knows " + VERSION);
+            throw corrupt("unsupported version " + version + ", expected 1 to " + VERSION);
         }
         state.restoreNextId(Varint.read(in));
         readChunks(state.chunks(), in);
@@ -137,7 +137,7 @@ final class Snapshot {
             }
         }
         if (in.isReadable()) {
-            throw corrupt(in.readableBytes() + " bytes follow its end");
+            throw corrupt(in.readableBytes() + " unexpected trailing bytes");
         }
     }
 
@@ -186,6 +186,6 @@ final class Snapshot {
     }
 
     private static LogException corrupt(String what) {
-        return new LogException(LogException.Kind.CORRUPT, "the snapshot cannot be used: " + what);
+        return new LogException(LogException.Kind.CORRUPT, "cannot read snapshot: " + what);
     }
 }

@@ -10,11 +10,11 @@ import io.headrace.engine.tables.TableReply;
 import java.util.Objects;
 
 /**
- * Executes commands on table segments. Commands on their entries go to the segment's {@link Table}.
+ * Executes commands on table segments, delegating entry operations to the segment's {@link Table}.
  *
- * <p>An owner that does not know that it was replaced has old values. So an answer about keys that were asked for by name,
- * be it a value or a failed condition, waits until the log confirms the owner: updates of keys and lookups are
- * linearizable. A walk through a table does not show a single moment anyhow, so its answers do not wait for that.
+ * <p>An owner that was replaced but has not detected it holds stale values. Replies about specific keys, whether values
+ * or failed conditions, therefore wait until the log confirms ownership, which makes updates and lookups linearizable.
+ * Scans are not point-in-time snapshots, so their replies skip this confirmation.
  */
 final class TableSegments {
     private final SegmentsState state;
@@ -31,8 +31,8 @@ final class TableSegments {
         if (keyLength < 0 || keyLength > Table.MAX_KEY_BYTES) {
             turn.reply(
                     replyTo,
-                    new SegmentReply.BadArgument("the key length must be 1 to " + Table.MAX_KEY_BYTES
-                            + " bytes, or 0 for keys of any length, not " + keyLength));
+                    new SegmentReply.BadArgument("key length must be between 1 and " + Table.MAX_KEY_BYTES
+                            + " bytes, or 0 for variable-length keys, got " + keyLength));
         } else if (SegmentsMachine.isFree(command.segment(), state, replyTo, turn)) {
             new SegmentRecord.CreateTable(
                             state.nextId(),
@@ -70,7 +70,7 @@ final class TableSegments {
         if (byName && table.length() == before && !(answer instanceof TableReply.BadArgument)) {
             turn.replyConfirmed(segment.changedIn, replyTo, reply);
         } else {
-            // The last change covers all that this answer can have seen, its own change included.
+            // The last change frame covers all state that this reply depends on, including the command's own change.
             turn.replyAfter(segment.changedIn, replyTo, reply);
         }
     }

@@ -5,35 +5,35 @@ import io.headrace.engine.codec.TypeId;
 import io.headrace.engine.segments.Chunk.Source;
 import java.util.List;
 
-/** The records of a {@code segments} partition about long-term storage. */
+/** The long-term storage records of a {@code segments} partition. */
 public sealed interface TierRecord extends SegmentRecord {
 
     /**
-     * The storage that chunks are in from here on.
+     * Identifies the storage that holds the partition's chunks.
      *
-     * @param tag drawn at random; the names of all chunks of this partition contain it, so that two partitions of one name
-     *     that share a storage never take each other's chunks for garbage
+     * @param tag a random value included in all chunk names, so that identically named partitions sharing a storage
+     *     never garbage-collect each other's chunks
      */
     @TypeId(30)
     record Storage(long tag, String identity) implements TierRecord {}
 
-    /** Whole extents of a segment have moved into a chunk, which is new if it is not known yet. */
+    /** Records that whole extents were flushed to a chunk. Registers the chunk if it is new. */
     @TypeId(31)
     record Flushed(long segment, long from, long to, long chunk, long epoch, int chunkOffset) implements TierRecord {}
 
-    /** Nothing more comes into a chunk. */
+    /** Records that a chunk is complete. */
     @TypeId(32)
     record ChunkSealed(long chunk) implements TierRecord {}
 
-    /** A chunk that may be in the storage is of no use, and is to be deleted. */
+    /** Marks an abandoned chunk, which may or may not exist in storage, for deletion. */
     @TypeId(33)
     record ChunkGivenUp(long chunk, long epoch) implements TierRecord {}
 
-    /** The storage has no such chunk any more. */
+    /** Records that a chunk was deleted from storage. */
     @TypeId(34)
     record ChunkDeleted(long chunk) implements TierRecord {}
 
-    /** Chunks of a segment are about to be joined into a new one, which may consume them. */
+    /** Records the intent to join a segment's chunks into a new chunk. The join may consume its sources. */
     @TypeId(35)
     record JoinBegun(long segment, long chunk, long epoch, List<Source> sources) implements TierRecord {
         public JoinBegun {
@@ -41,19 +41,19 @@ public sealed interface TierRecord extends SegmentRecord {
         }
     }
 
-    /** Chunks have been joined, or will not be. */
+    /** Records that a join completed or was abandoned. */
     @TypeId(36)
     record JoinEnded(long chunk, boolean joined) implements TierRecord {}
 
-    /** Chunks from this number on are stored with checksums. Earlier ones were written by version 0.1.0. */
+    /** Enables checksums starting at the given chunk number. Earlier chunks were written by version 0.1.0. */
     @TypeId(40)
     record ChecksumsEnabled(long firstChunk) implements TierRecord {}
 
-    /** A range is damaged, or an operator has skipped it. Replaces the ranges that it overlaps. */
+    /** Records a damaged range, or an operator's decision to skip it. Overwrites overlapping ranges. */
     @TypeId(41)
     record DamageRecorded(DamagedRange range) implements TierRecord {}
 
-    /** Bytes of a segment are intact again. */
+    /** Records that a previously damaged range is intact. */
     @TypeId(42)
     record DamageCleared(long segmentId, long from, long to) implements TierRecord {}
 }

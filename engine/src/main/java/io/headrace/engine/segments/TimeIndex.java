@@ -6,22 +6,23 @@ import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 
 /**
- * When the data of a segment was appended, in whole seconds since the Unix epoch. An entry is an offset, and the first and the
- * last second in which the data from there up to the next entry came. All offsets are beginnings of appends, and
- * so of events.
+ * Maps segment offsets to append times, in seconds since the Unix epoch. Each entry holds an offset and the first and
+ * last append second of the data up to the next entry. All offsets are append boundaries, and therefore event
+ * boundaries.
  *
- * <p>There is a new entry in each second in which data comes, and after each MiB.
- * Whenever their number reaches 128 or a larger power of two, they
- * are thinned out: data of the last minute keeps an entry for each second, that of the last hour one for each minute, of two
- * days one for each hour, of a year one for each day, and older data one for each 30 days. So there are never many, and what
- * is asked for in such whole units is found exactly. More are kept where there is much data between two of them, so that an event
- * is known near each offset. When this happens depends on the entries alone, so that each owner has the same ones.
+ * <p>An entry is added for each second with appends, and after each MiB. Whenever the entry count reaches 128 or a
+ * higher power of two, the index is downsampled to one entry per second for the last minute, per minute for the last
+ * hour, per hour for the last two days, per day for the last year, and per 30 days beyond that. This keeps the index
+ * small, while lookups aligned to these units stay exact. Extra entries are kept across large byte ranges, so that
+ * every offset is near a known event boundary. Downsampling depends only on the entries, so all owners build the same
+ * index.
  *
- * <p>16 bytes per entry, in one array. Durable format, at the end of a segment's row; {@code var} is an unsigned {@link
- * Varint}:
+ * <p>Uses 16 bytes per entry in a single array. Durable format, stored at the end of the segment row, where {@code var}
+ * is an unsigned {@link Varint}:
  *
  * <pre>
- * var entry count | per entry: var offset - offset before | var first second - last second before | var last - first second
+ * var entry count
+ * per entry: var offset - previous offset | var first second - previous last second | var last - first second
  * </pre>
  */
 final class TimeIndex {
@@ -29,25 +30,31 @@ final class TimeIndex {
     private static final long HOUR = 60 * MINUTE;
     private static final long DAY = 24 * HOUR;
 
-    /** Entries that are never thinned out. */
+    /** Minimum entry count that triggers downsampling. */
     private static final int UNTHINNED_ENTRIES = 128;
 
-    /** Bytes between two entries that are no reason to keep one between them; or this part of all bytes, if that is more. */
+    /**
+     * Downsampling may leave gaps of this many bytes, or of the total size divided by {@link #NEAR_PART} if that is
+     * larger.
+     */
     private static final long NEAR_BYTES = 16L << 20;
 
-    /** Distance of entries within one second. It limits the intact data that readers lose when they skip damage. */
+    /**
+     * Entry spacing in bytes within one second. Limits the intact data that readers lose when they skip a damaged
+     * range.
+     */
     private static final long ENTRY_BYTES = 1 << 20;
 
     private static final int NEAR_PART = 512;
 
     private static final long[] NONE = {};
 
-    /** Per entry: its offset, then the first and the last second, in 32 bits each. */
+    /** Two longs per entry: the offset, then the first and last second in 32 bits each. */
     private long[] packed = NONE;
 
     private int count;
 
-    /** Entries that there is memory for. */
+    /** Returns the number of entries that the backing array can hold. */
     int capacity() {
         return packed.length / 2;
     }
@@ -70,8 +77,8 @@ final class TimeIndex {
     }
 
     /**
-     * Data begins at {@code offset} that was appended at {@code millis}. If the clock was set back, it counts as appended in the
-     * last second that is known.
+     * Records an append at {@code offset} and time {@code millis}. If the clock moved backwards, the latest recorded
+     * second is used instead.
      */
     void add(long offset, long millis) {
         long second = Math.max(millis / 1000, count == 0 ? 0 : last(count - 1));
@@ -83,7 +90,7 @@ final class TimeIndex {
         }
     }
 
-    /** Data begins at {@code offset} that was appended from one second to another. */
+    /** Adds an entry for data starting at {@code offset} that was appended between the given seconds. */
     void add(long offset, long first, long last) {
         if (2 * count == packed.length) {
             packed = Arrays.copyOf(packed, Math.max(4, 2 * packed.length));
@@ -106,7 +113,10 @@ final class TimeIndex {
         count = kept;
     }
 
-    /** Seconds that share an entry when they are {@code age} seconds ago. Each is a multiple of the one before. */
+    /**
+     * Returns the resolution in seconds for data that is {@code age} seconds old. Each resolution is a multiple of the
+     * next finer one.
+     */
     private static long unit(long age) {
         if (age < MINUTE) {
             return 1;
@@ -118,7 +128,7 @@ final class TimeIndex {
         return age < 366 * DAY ? DAY : 30 * DAY;
     }
 
-    /** Forgets data that is no longer there. */
+    /** Drops the entries for truncated data. */
     void dropBelow(long offset) {
         int gone = 0;
         while (gone + 1 < count && offset(gone + 1) <= offset) {
@@ -131,8 +141,8 @@ final class TimeIndex {
     }
 
     /**
-     * Where the data begins that was appended in the second of {@code millis} or later: never behind such data, but before it if
-     * seconds share an entry. {@code length} if there is none.
+     * Returns the offset of the first data appended in or after the second containing {@code millis}, or {@code length}
+     * if there is none. The result never skips matching data, but may be earlier if the entry spans several seconds.
      */
     long offsetAt(long millis, long length) {
         long second = Math.floorDiv(millis, 1000);
@@ -149,7 +159,9 @@ final class TimeIndex {
         return low == count ? length : offset(low);
     }
 
-    /** When the byte at an offset was appended, in milliseconds: the earliest time that is possible. There must be data. */
+    /**
+     * Returns the earliest possible append time of the byte at an offset, in milliseconds. The index must not be empty.
+     */
     long millisOf(long offset) {
         int low = 0;
         int high = count - 1;
@@ -164,7 +176,7 @@ final class TimeIndex {
         return 1000 * first(low);
     }
 
-    /** The first known beginning of an event at an offset or behind it; {@code length} if none is known. */
+    /** Returns the first known event boundary at or after an offset, or {@code length} if none is known. */
     long eventFrom(long offset, long length) {
         int low = 0;
         int high = count;
@@ -192,7 +204,7 @@ final class TimeIndex {
         }
     }
 
-    /** Reads what {@link #write} wrote, into an empty index. */
+    /** Reads the output of {@link #write} into an empty index. */
     void read(ByteBuf in) {
         long offset = 0;
         long second = 0;

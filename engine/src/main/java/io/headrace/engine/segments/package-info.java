@@ -1,47 +1,48 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The {@code segments} state machine: append-only sequences of bytes with attributes. It runs on its partition's loop
- * and must never hold a buffer longer than a reply needs it.
+ * The {@code segments} state machine, which manages append-only byte sequences and their attributes. It runs on the
+ * partition's event loop and must never retain a buffer longer than a reply requires.
  *
- * <p>{@link io.headrace.engine.segments.SegmentsMachine} executes commands, with {@code Appends}, {@code Reads} and
- * {@code Merges}. Durable state is in {@code SegmentsState}. Volatile state, which starts anew with each owner, is in
- * {@code Connections}, {@code LoadMeters} and {@code tier.Tiering}. The durable formats are {@code DataRecord},
- * {@code SegmentRecord}, {@code Snapshot}, {@code SegmentRows} and {@code SegmentFormat}.
+ * <p>{@link io.headrace.engine.segments.SegmentsMachine} executes commands, delegating to {@code SegmentAppendHandler},
+ * {@code SegmentReadHandler} and {@code SegmentMergeHandler}. {@code SegmentsState} holds the durable state.
+ * {@code BindingRegistry}, {@code SegmentLoadTracker} and {@code tier.TieringManager} hold volatile state, which is
+ * reset when the owner changes. The durable formats are {@code DataRecord}, {@code SegmentRecord},
+ * {@code SegmentsSnapshotFormat}, {@code SegmentRows} and {@code SegmentFormat}.
  *
- * <p><b>Where data is.</b> An append's bytes stay where they were logged. A segment is a sorted list of pieces
- * ({@code Extents}): each is an extent in the log, or a part of a chunk in long-term storage. A merge hands over
- * pieces, a truncation drops them from the front, and a read walks them, wherever they are. With two lists, or an
- * offset up to which everything is flushed, the first merge of a transaction that is already in a chunk would have to
- * flush it again. All pieces in a chunk belong to one segment, so the chunk is deleted when that segment drops the last
- * of them.
+ * <p><b>Data location.</b> Appended bytes stay where they were logged. A segment is a sorted list of pieces
+ * ({@code ExtentList}), each either an extent in the log or a range of a chunk in long-term storage. A merge transfers
+ * pieces, a truncation drops leading pieces, and a read iterates over them regardless of location. With two lists, or a
+ * single flushed offset, merging a transaction that is already in a chunk would require flushing it again. All pieces
+ * in a chunk belong to one segment, so the chunk is deleted when that segment drops the last of them.
  *
- * <p><b>Segments in memory.</b> A segment is a row, and while it is in use also an object, which is newer than the row
- * ({@code HotSegments}). It stays an object while a writer is bound to it, a read waits on it, its data is on the way
- * to long-term storage, or a change is not committed. Idle objects may take an eighth of the heap over all partitions,
- * and the least recently used are evicted. Objects that connections need may take a quarter; beyond that, writers are
- * refused. So an append never looks for a row. Code that keeps a segment object beyond its turn must make sure that
- * {@code HotSegments} counts it as needed, or it may be evicted.
+ * <p><b>Segment cache.</b> A segment is stored as a row. While in use it is also cached as an object, which may be
+ * newer than the row ({@code SegmentCache}). The object is pinned while the segment has a bound writer, a waiting read,
+ * data awaiting a flush, or an uncommitted change. Across all partitions, idle objects may use an eighth of the heap
+ * and are evicted in LRU order. Objects pinned by connections may use a quarter; beyond that, new writers are rejected.
+ * An append therefore never loads a row. Code that keeps a segment object beyond the current turn must pin it to
+ * prevent eviction.
  *
- * <p><b>Pieces and attributes.</b> An object has all its pieces. Its row has some hundreds; further ones are in pages,
- * rows of 128 pieces each ({@code PieceRows}), so that a turn reads or writes only some pages. With more than some
- * dozens of attributes each is a row of its own, and memory keeps those of bound writers: an append that waited for its
- * writer's number could be overtaken by the next.
+ * <p><b>Pieces and attributes.</b> A segment object holds all of its pieces. The segment row holds up to a few hundred;
+ * the rest are stored in pages, which are rows of 128 pieces each ({@code PieceRows}), so that a turn reads or writes
+ * only a few pages. Above a few dozen attributes, each attribute is stored in a separate row. The attributes of bound
+ * writers stay in memory, because an append waiting for its writer's event number could be overtaken by the next
+ * append.
  *
- * <p><b>Mirrored segments</b> take only the writers of their mirror until they are released. That is checked when a writer is
- * set up and when a segment is merged: an append needs a bound writer anyway. The source may have truncated more than has
- * been copied, so such a segment can begin beyond its former end.
+ * <p><b>Mirrored segments</b> accept only the mirror's writers until they are released. This is checked on writer setup
+ * and on merge; appends already require a bound writer. The source may be truncated past the data copied so far, so the
+ * start offset of a mirrored segment can move beyond its previous end.
  *
- * <p><b>Times.</b> {@code TimeIndex} knows when the data of a segment came. This is what a time as a place in a stream
- * means, for every client. The times that writers note are about events, not places: they only make watermarks.
+ * <p><b>Timestamps.</b> {@code TimeIndex} records when a segment's data was appended. For all clients, seeking by time
+ * uses this append time. The times noted by writers are event times and are used only for watermarks.
  *
- * <p><b>Recovery.</b> Replay applies records to the objects, too. Where a segment is missing, it stops, fetches that
- * segment's row together with the rows that the next records will need, and goes on. A row of marks for each segment
- * lets a new owner find its work without reading all segments: those with data in the log, with chunks to join, with a
- * scaling policy, and transient ones. The snapshot has what exists once per partition, and the few chunks that are
+ * <p><b>Recovery.</b> Replay also applies records to segment objects. If a segment is not in memory, replay pauses,
+ * loads its row along with the rows that the next records require, and resumes. A marks row per segment lets a new
+ * owner find pending work without reading every segment. It identifies transient segments and segments with data in the
+ * log, chunks to join or a scaling policy. The snapshot contains the partition-wide state and the few chunks that are
  * being written or joined.
  *
- * <p><b>The way to long-term storage</b> is in {@code segments.tier}.
+ * <p><b>Tiering</b> is implemented in {@code segments.tier}.
  */
 @NullMarked
 package io.headrace.engine.segments;

@@ -5,46 +5,46 @@ import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An ordered map of byte strings to byte strings; keys compare byte by byte as unsigned numbers, and a shorter key comes
- * before a longer one that it begins. Arrays that are put in or given out belong to the map: nobody writes to them.
+ * A sorted map of byte arrays. Keys are compared lexicographically as unsigned bytes, so a prefix sorts first. Arrays
+ * passed in or returned are owned by the map and must not be modified.
  */
 public interface ByteMap {
 
     /**
-     * The value of a key; null if the key is absent.
+     * Returns the value for a key, or null if the key is absent.
      *
-     * @throws NotInMemory if the row would have to be loaded; the other reads throw it as well
+     * @throws NotInMemory if the row must be loaded first; this applies to all read methods
      */
     byte @Nullable [] get(byte[] key);
 
-    /** At least the first {@code length} bytes of a value, for callers that do not need the rest. */
+    /** Returns at least the first {@code length} bytes of a value, for callers that need only a prefix. */
     byte @Nullable [] head(byte[] key, int length);
 
     /**
-     * Checks that {@link #head} of that length can answer for each of these keys from memory.
+     * Checks that {@link #head} can be served from memory for all given keys and the given length.
      *
-     * @throws NotInMemory with all rows that are missing, so that they are fetched together
+     * @throws NotInMemory listing all missing rows, so that they can be loaded together
      */
     void need(Collection<byte[]> keys, int length);
 
-    /** Sets a value, whatever was there. */
+    /** Sets the value for a key, replacing any existing value. */
     void put(byte[] key, byte[] value);
 
-    /** Makes a key absent, whether it was there or not. */
+    /** Removes a key, if present. */
     void remove(byte[] key);
 
     /**
-     * Walks up from the first key that is not below {@code from}. The map must not change before the walk ends; each step
-     * may throw {@link NotInMemory}.
+     * Scans in ascending key order, starting at {@code from} (inclusive). The map must not be modified during the scan.
+     * Each step may throw {@link NotInMemory}.
      */
     default ByteScan scan(byte[] from) {
         return scan(from, Integer.MAX_VALUE);
     }
 
     /**
-     * The same for a caller that can go on in another turn.
+     * Like {@link #scan(byte[])}, for callers that can resume in another turn.
      *
-     * @param maxRemoved removed rows that the walk passes over; it throws {@link LongWalk} at the last of them
+     * @param maxRemoved the number of skipped tombstones at which the scan throws {@link LongWalk}
      */
     ByteScan scan(byte[] from, int maxRemoved);
 }

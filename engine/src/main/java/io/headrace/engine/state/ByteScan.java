@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.state;
 
-/** A walk over the entries of a {@link ByteMap} in ascending order of keys. May be closed before its end. */
+/** A cursor over the entries of a {@link ByteMap} in ascending key order. May be closed early. */
 public interface ByteScan extends AutoCloseable {
 
-    /** A walk that is at its end. */
+    /** An empty scan. */
     ByteScan EMPTY = new ByteScan() {
         @Override
         public boolean next() {
@@ -13,28 +13,30 @@ public interface ByteScan extends AutoCloseable {
 
         @Override
         public byte[] key() {
-            throw new IllegalStateException("the walk stands on no entry");
+            throw new IllegalStateException("scan has no current entry");
         }
 
         @Override
         public byte[] value() {
-            throw new IllegalStateException("the walk stands on no entry");
+            throw new IllegalStateException("scan has no current entry");
         }
 
         @Override
         public void close() {}
     };
 
-    /** Steps to the next entry, at first to the first one; false if there is none. */
+    /**
+     * Advances to the next entry, or returns false if there is none. A new scan is positioned before the first entry.
+     */
     boolean next();
 
-    /** Key of the present entry. */
+    /** Returns the current key. */
     byte[] key();
 
-    /** Value of the present entry. */
+    /** Returns the current value. */
     byte[] value();
 
-    /** Releases the resources of the walk. */
+    /** Releases the scan's resources. */
     @Override
     void close();
 }

@@ -11,11 +11,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A base on the heap, where no row is ever missing. It can be written as a whole; {@code var} is a {@link Varint}:
+ * A base that keeps all rows on the heap. It is serialized as follows, where {@code var} is a {@link Varint}:
  *
  * <pre>
- * rows   var number of maps that are not empty | maps in ascending order of their numbers
- * map    var number - number before | var row count | rows in ascending order of keys
+ * rows   var count of non-empty maps | maps in ascending order of map number
+ * map    var delta from the previous map number | var row count | rows in ascending key order
  * row    var key length | key | var value length | value
  * </pre>
  */
@@ -35,7 +35,7 @@ public final class HeapBase implements StateBase {
 
     @Override
     public void load(List<Request> requests, Callback<Done> loaded) {
-        throw new IllegalStateException("nothing is missing of a base in memory");
+        throw new IllegalStateException("an in-memory base has no rows to load");
     }
 
     /** Applies the changes of a layer. */
@@ -55,7 +55,7 @@ public final class HeapBase implements StateBase {
         }
     }
 
-    /** Writes all rows down. */
+    /** Serializes all rows. */
     public void image(ByteBuf out) {
         Varint.write(out, maps.values().stream().filter(rows -> !rows.isEmpty()).count());
         long previous = 0;
@@ -73,7 +73,7 @@ public final class HeapBase implements StateBase {
         }
     }
 
-    /** Reads what {@link #image} wrote, and passes each row to the visitor. */
+    /** Reads the output of {@link #image} and passes each row to the visitor. */
     public static void read(ByteBuf in, Layer.Visitor visitor) {
         long number = 0;
         for (long left = Varint.read(in); left > 0; left--) {
@@ -93,7 +93,8 @@ public final class HeapBase implements StateBase {
     private static byte[] readBytes(ByteBuf in) {
         long length = Varint.read(in);
         if (length < 0 || length > in.readableBytes()) {
-            throw new IndexOutOfBoundsException(length + " bytes where " + in.readableBytes() + " are left");
+            throw new IndexOutOfBoundsException(
+                    "invalid length " + length + ", remaining bytes: " + in.readableBytes());
         }
         byte[] bytes = new byte[(int) length];
         in.readBytes(bytes);

@@ -1,15 +1,15 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.state;
 
-/**
- * The ordered maps of one partition, identified by number. Where maps are stored together, the number is the prefix of their
- * keys.
- */
+/** A partition's sorted maps, identified by number. When maps share a store, the number is used as the key prefix. */
 public interface KeyedState {
 
-    /** The map of this number; empty if nothing was ever put into it. The same map as long as it is not dropped. */
+    /**
+     * Returns the map with the given number, which is initially empty. The number refers to the same map until it is
+     * dropped.
+     */
     ByteMap map(long number);
 
-    /** Drops a map with all its rows, at a cost that does not depend on their number. The map's number is not used again. */
+    /** Drops a map and all its rows, at a cost independent of the row count. The map number must not be reused. */
     void drop(long number);
 }

@@ -10,14 +10,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of keyed state that lie above a {@link StateBase}: what was put, what was removed, and which maps were dropped.
- * Belongs to its partition's loop until it is frozen; then it never changes, and any thread may read it.
+ * A set of changes on top of a {@link StateBase}: puts, removals and dropped maps. Confined to the partition's event
+ * loop until frozen; a frozen layer is immutable and may be read from any thread.
  */
 public final class Layer {
-    /** Marks a removed key; recognised by identity, not by its contents. */
+    /** Tombstone for a removed key; compared by identity. */
     static final byte[] REMOVED = new byte[0];
 
-    /** What a row costs on the heap beside its bytes: two arrays and a node of a tree. */
+    /** Heap overhead per row: two arrays and a tree node. */
     private static final int ROW_BYTES = 80;
 
     private final TreeMap<Long, TreeMap<byte[], byte[]>> maps = new TreeMap<>();
@@ -27,20 +27,20 @@ public final class Layer {
     /** Visits the changes of one layer. */
     public interface Visitor {
         /**
-         * One changed row.
+         * Visits a changed row.
          *
-         * @param value null if the key was removed
+         * @param value the new value, or null if the key was removed
          */
         void row(long map, byte[] key, byte @Nullable [] value);
     }
 
-    /** Visits all rows that were put or removed, in ascending order of maps and keys. */
+    /** Visits all puts and removals, ordered by map and key. */
     public void forEach(Visitor visitor) {
         maps.forEach(
                 (map, rows) -> rows.forEach((key, value) -> visitor.row(map, key, value == REMOVED ? null : value)));
     }
 
-    /** Maps that this layer has dropped: their rows in older layers and in the base no longer count. */
+    /** Returns the maps dropped in this layer. Their rows in older layers and in the base are hidden. */
     public SortedSet<Long> dropped() {
         return dropped;
     }
@@ -49,7 +49,7 @@ public final class Layer {
         return maps.isEmpty() && dropped.isEmpty();
     }
 
-    /** About how much heap it takes, in bytes. */
+    /** Returns the approximate heap usage, in bytes. */
     long bytes() {
         return bytes;
     }
@@ -58,13 +58,13 @@ public final class Layer {
         return !dropped.isEmpty() && dropped.contains(map);
     }
 
-    /** The rows of a map that this layer has; null if none. */
+    /** Returns this layer's rows for a map, or null if there are none. */
     @Nullable
     NavigableMap<byte[], byte[]> rows(long map) {
         return maps.get(map);
     }
 
-    /** @param value what the key has now, or {@link #REMOVED} */
+    /** @param value the new value, or {@link #REMOVED} */
     void put(long map, byte[] key, byte[] value) {
         TreeMap<byte[], byte[]> rows = maps.get(map);
         if (rows == null) {

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
-/** A walk over rows that are kept on the heap. */
+/** A scan over on-heap rows. */
 final class LayerScan implements ByteScan {
     private final Iterator<Map.Entry<byte[], byte[]>> rows;
     private Map.@Nullable Entry<byte[], byte[]> present;
@@ -15,7 +15,7 @@ final class LayerScan implements ByteScan {
         this.rows = rows;
     }
 
-    /** @param rows null if there are none */
+    /** @param rows the rows to scan, or null for an empty scan */
     static ByteScan of(@Nullable NavigableMap<byte[], byte[]> rows, byte[] from) {
         return rows == null
                 ? EMPTY
@@ -41,7 +41,7 @@ final class LayerScan implements ByteScan {
     private Map.Entry<byte[], byte[]> present() {
         Map.Entry<byte[], byte[]> row = present;
         if (row == null) {
-            throw new IllegalStateException("the walk stands on no entry");
+            throw new IllegalStateException("scan has no current entry");
         }
         return row;
     }

@@ -8,24 +8,24 @@ import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keyed state in up to three layers, newest first: the changes since the last checkpoint was begun, the changes that are
- * being written into the base, and the {@link StateBase} with everything older.
+ * Keyed state in up to three layers, newest first: the changes since the last checkpoint started, the changes being
+ * written to the base, and the {@link StateBase} with all older data.
  *
- * <p>Changes go into the newest layer without reading what was there, so applying a record never needs a row that is not in
- * memory. Reads go from the newest layer down, and throw {@link NotInMemory} where the base would have to wait.
+ * <p>Changes are blind writes to the newest layer, so applying a record never requires loading a row. Reads search from
+ * the newest layer down and throw {@link NotInMemory} if the base would block.
  */
 public final class LayeredState implements KeyedState {
     private StateBase base = StateBase.EMPTY;
     private Layer newest = new Layer();
     private @Nullable Layer frozen;
 
-    /** The rows that were loaded for the command that is being executed. */
+    /** The rows loaded for the currently executing command. */
     private @Nullable LoadedRows loaded;
 
-    /** Grows whenever a layer has been written into the base: rows that were loaded before are outdated then. */
+    /** Incremented whenever a layer is written to the base, which invalidates previously loaded rows. */
     private long generation;
 
-    /** Puts a base under a state that has none. */
+    /** Attaches the base. The state must not have one yet. */
     public void attach(StateBase under) {
         base = under;
     }
@@ -45,23 +45,23 @@ public final class LayeredState implements KeyedState {
         newest.put(map, key, value == null ? Layer.REMOVED : value);
     }
 
-    /** About how much heap the changes take that are not yet being written, in bytes. */
+    /** Returns the approximate heap usage of the unfrozen changes, in bytes. */
     public long changedBytes() {
         return newest.bytes();
     }
 
-    /** Whether a frozen layer has been neither written nor taken back. */
+    /** Returns whether a frozen layer is waiting to be written or unfrozen. */
     public boolean isFrozen() {
         return frozen != null;
     }
 
     /**
-     * Freezes the newest layer, to be written into the base. The caller then calls {@link #written}, or {@link #unfreeze} if
-     * that has failed.
+     * Freezes the newest layer for writing to the base. The caller must then call {@link #written} on success or
+     * {@link #unfreeze} on failure.
      */
     public Layer freeze() {
         if (frozen != null) {
-            throw new IllegalStateException("the layer before has not been written yet");
+            throw new IllegalStateException("previous layer has not been written yet");
         }
         Layer layer = newest;
         frozen = layer;
@@ -69,13 +69,13 @@ public final class LayeredState implements KeyedState {
         return layer;
     }
 
-    /** The frozen layer has been written into the base. */
+    /** Discards the frozen layer after it has been written to the base. */
     public void written() {
         frozen = null;
         generation++;
     }
 
-    /** The frozen layer was not written, or only in part: puts its changes back into the newest layer. */
+    /** Merges the frozen layer back into the newest layer after a failed or partial write. */
     public void unfreeze() {
         Layer layer = frozen;
         if (layer != null) {
@@ -85,32 +85,33 @@ public final class LayeredState implements KeyedState {
         }
     }
 
-    /** An empty container for the rows that a command has missed. */
+    /** Creates an empty container for the rows to be loaded for a command. */
     public LoadedRows missing() {
         return new LoadedRows(generation);
     }
 
-    /** Sets the rows that were loaded for the command to be executed now; null when its execution has ended. */
+    /** Sets the rows loaded for the command about to be executed. Pass null after execution. */
     public void use(@Nullable LoadedRows rows) {
         LoadedRows current = rows != null && isCurrent(rows) ? rows : null;
         if (current != null) {
-            // Rows that a layer hides stay hidden until it is written, so a walk over removed rows need not keep them.
+            // Rows shadowed by a layer stay shadowed until it is written, so a scan over tombstones need not retain
+            // them.
             current.removeIf((map, key) -> new LayeredMap(map).changed(key) != null);
         }
         loaded = current;
     }
 
-    /** Whether no layer has been written into the base since these rows were asked for. */
+    /** Returns true if no layer has been written to the base since these rows were requested. */
     public boolean isCurrent(LoadedRows rows) {
         return rows.generation() == generation;
     }
 
-    /** What lies below the layers. */
+    /** Returns the base beneath the layers. */
     public StateBase base() {
         return base;
     }
 
-    /** The layers that lie above the base, oldest first; for checkers. */
+    /** Returns the layers above the base, oldest first. Used by invariant checks. */
     public List<Layer> layers() {
         Layer below = frozen;
         return below == null ? List.of(newest) : List.of(below, newest);
@@ -153,7 +154,10 @@ public final class LayeredState implements KeyedState {
             return isBaseHidden() ? null : baseHead(number, key, length);
         }
 
-        /** The value of a key in the newest layer that has it, or {@link Layer#REMOVED}; null if no layer has it. */
+        /**
+         * Returns the key's value or {@link Layer#REMOVED} from the newest layer that contains the key, or null if no
+         * layer does.
+         */
         private byte @Nullable [] changed(byte[] key) {
             byte[] changed = changed(newest, key);
             Layer below = frozen;
@@ -210,7 +214,7 @@ public final class LayeredState implements KeyedState {
         }
     }
 
-    /** Walks through the loaded rows, part after part, and then continues in the base. */
+    /** Scans the loaded ranges in order, then continues in the base. */
     private final class LoadedScan implements ByteScan {
         private LoadedRows.Part part;
         private int index = -1;
@@ -229,7 +233,7 @@ public final class LayeredState implements KeyedState {
             return behind == null || behind.next();
         }
 
-        /** Continues with the next loaded part. If there is none, continues in the base and returns that walk. */
+        /** Advances to the next loaded range. If there is none, opens and returns a scan of the base. */
         private @Nullable ByteScan endPart() {
             byte[] from = part.next();
             LoadedRows.Part following = from == null ? null : loadedPart(part.map(), from);

@@ -10,23 +10,23 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows that were loaded from a {@link StateBase} for one command that is executed again. They are outdated once another
- * layer has been written into the base.
+ * Rows loaded from a {@link StateBase} for a deferred command. They become stale when another layer is written to the
+ * base.
  */
 public final class LoadedRows {
-    /** A load ends after the read that takes it above this many bytes: as much as the largest answer can have. */
+    /** A load stops once it exceeds this many bytes, which covers the largest possible reply. */
     public static final long MAX_LOAD_BYTES = 17 << 20;
 
-    /** Most rows of the first part of a walk. */
+    /** Maximum number of rows in the first range loaded for a scan. */
     public static final int MAX_RANGE_ROWS = 1024;
 
-    /** How often that number is doubled for later parts, at most. */
+    /** Maximum number of times the row limit is doubled for subsequent ranges. */
     private static final int DOUBLINGS = 4;
 
-    /** A part of a walk ends with the row that takes it to this many bytes. */
+    /** A loaded range ends once it reaches this many bytes. */
     public static final int MAX_RANGE_BYTES = 2 << 20;
 
-    /** A value, or as much of its beginning as was asked for. */
+    /** A loaded value, or the requested prefix of it. */
     static final class Found {
         private final byte @Nullable [] head;
         private final int length;
@@ -36,13 +36,13 @@ public final class LoadedRows {
             this.length = length;
         }
 
-        /** Null if the key is absent. */
+        /** Returns the loaded bytes, or null if the key is absent. */
         byte @Nullable [] head() {
             return head;
         }
     }
 
-    /** Consecutive rows of a map, loaded for a walk. */
+    /** A range of consecutive rows loaded for a scan. */
     static final class Part {
         private final RowRead.Range read;
         private final ArrayList<StoredRow> rows;
@@ -62,7 +62,7 @@ public final class LoadedRows {
             return rows;
         }
 
-        /** Where the walk goes on in the base; null if the map ends with these rows. */
+        /** Returns the key at which the scan resumes in the base, or null if the map ends with this range. */
         byte @Nullable [] next() {
             return next;
         }
@@ -77,16 +77,16 @@ public final class LoadedRows {
         this.generation = generation;
     }
 
-    /** Adds the value of a key, or its beginning; null if the key is absent. */
+    /** Adds a key's value or value prefix; null means that the key is absent. */
     public void add(RowRead.Key read, byte @Nullable [] head) {
         of(read.map(), keys).put(read.key(), new Found(head, read.length()));
         count++;
     }
 
     /**
-     * Adds a part of a walk.
+     * Adds a range loaded for a scan.
      *
-     * @param rows in ascending order of keys; at least one unless it is complete
+     * @param rows the rows in ascending key order; may be empty only if {@code complete} is true
      * @param complete whether the map ends with these rows
      */
     public void add(RowRead.Range read, List<StoredRow> rows, boolean complete) {
@@ -103,7 +103,7 @@ public final class LoadedRows {
         return maps.computeIfAbsent(map, number -> new TreeMap<>(Arrays::compareUnsigned));
     }
 
-    /** Removes rows of walks, chosen by their map and key. Where each walk continues stays known. */
+    /** Removes rows that match by map and key from the loaded ranges, preserving each range's resume position. */
     void removeIf(BiPredicate<Long, byte[]> isUseless) {
         for (Map<byte[], Part> ofMap : parts.values()) {
             for (Part part : ofMap.values()) {
@@ -116,15 +116,15 @@ public final class LoadedRows {
     }
 
     /**
-     * Most rows of the next part of a walk through a map: twice as many as of the one before. A command that needs many
-     * parts is passing over removed rows, and walks through all parts again after each load.
+     * Returns the row limit for the next range of a scan. The limit doubles with each range, because a command that
+     * needs many ranges is skipping tombstones and rescans all ranges after every load.
      */
     public int nextRangeRows(long map) {
         Map<byte[], Part> ofMap = parts.get(map);
         return MAX_RANGE_ROWS << Math.min(DOUBLINGS, ofMap == null ? 0 : ofMap.size());
     }
 
-    /** How many rows there are. */
+    /** Returns the number of loaded rows. */
     public int count() {
         return count;
     }
@@ -133,7 +133,10 @@ public final class LoadedRows {
         return generation;
     }
 
-    /** What was loaded for a key; null if nothing was, or only for fewer than {@code length} bytes. */
+    /**
+     * Returns the loaded value for a key, or null if it was not loaded or fewer than {@code length} bytes were
+     * requested.
+     */
     @Nullable
     Found find(long map, byte[] key, int length) {
         Map<byte[], Found> ofMap = keys.get(map);
@@ -141,7 +144,7 @@ public final class LoadedRows {
         return found == null || found.length < length ? null : found;
     }
 
-    /** The loaded part that begins exactly at {@code from}; null if there is none. */
+    /** Returns the loaded range that starts exactly at {@code from}, or null if there is none. */
     @Nullable
     Part find(long map, byte[] from) {
         Map<byte[], Part> ofMap = parts.get(map);

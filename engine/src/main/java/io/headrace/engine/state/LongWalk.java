@@ -2,8 +2,8 @@
 package io.headrace.engine.state;
 
 /**
- * A walk has passed over as many removed rows as it may in one turn. The caller that has set this bound continues behind
- * {@link #key} in another turn. Not an error, hence without a stack trace.
+ * Thrown when a scan has skipped the maximum number of tombstones for one turn. The caller resumes after {@link #key}
+ * in another turn. Used for control flow, so it has no stack trace.
  */
 public final class LongWalk extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -11,11 +11,11 @@ public final class LongWalk extends RuntimeException {
     private final byte[] key;
 
     LongWalk(byte[] key) {
-        super("a walk has passed over many removed rows", null, false, false);
+        super("scan reached its tombstone limit", null, false, false);
         this.key = key;
     }
 
-    /** The last row that was passed over; nobody writes to it. */
+    /** Returns the last skipped key. The array must not be modified. */
     public byte[] key() {
         return key;
     }

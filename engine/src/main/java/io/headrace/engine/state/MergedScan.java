@@ -4,9 +4,9 @@ package io.headrace.engine.state;
 import java.util.Arrays;
 import java.util.List;
 
-/** One walk over several layers: where more than one has a key, the newest counts, and removed keys are left out. */
+/** Merges the scans of several layers. The newest layer wins for duplicate keys, and removed keys are skipped. */
 final class MergedScan implements ByteScan {
-    /** Newest first, so that the base, which may miss a row, comes last. */
+    /** Ordered newest first, so that the base, whose rows may not be in memory, comes last. */
     private final List<ByteScan> sources;
 
     private final boolean[] ended;
@@ -15,7 +15,7 @@ final class MergedScan implements ByteScan {
     private int removed;
     private int present = -1;
 
-    /** @param maxRemoved removed rows that it passes over before it ends in {@link LongWalk} */
+    /** @param maxRemoved the number of skipped tombstones at which the scan throws {@link LongWalk} */
     MergedScan(List<ByteScan> sources, int maxRemoved) {
         this.sources = sources;
         this.maxRemoved = maxRemoved;
@@ -37,7 +37,7 @@ final class MergedScan implements ByteScan {
         return false;
     }
 
-    /** Steps to the next row, removed or not; false if there is none. */
+    /** Advances to the next row, including tombstones. Returns false if there is none. */
     private boolean step() {
         present = -1;
         catchUp();
@@ -65,7 +65,7 @@ final class MergedScan implements ByteScan {
         }
     }
 
-    /** Marks all sources that stand on the present key: they advance with the next step. */
+    /** Marks all sources positioned on the current key, so that the next step advances them. */
     private void markBehind() {
         byte[] key = key(present);
         for (int i = present; i < ended.length; i++) {

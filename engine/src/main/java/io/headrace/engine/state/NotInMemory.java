@@ -4,17 +4,21 @@ package io.headrace.engine.state;
 import java.util.List;
 
 /**
- * A command needs rows that are not in memory. Thrown through the state machine, which must not have logged or answered
- * anything yet: the partition loads the rows and executes the command again. Not an error, hence without a stack trace.
+ * Thrown when a command needs rows that are not in memory. The state machine must not have logged or replied yet; the
+ * partition loads the rows and re-executes the command. Used for control flow, so it has no stack trace.
  */
 public final class NotInMemory extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final transient List<RowRead> reads;
 
-    /** @param reads all that is known to be missing, in the order in which it is needed; at least one */
+    /**
+     * Creates an exception for the given reads.
+     *
+     * @param reads all reads known to be required, in the order they are needed; must not be empty
+     */
     public NotInMemory(List<RowRead> reads) {
-        super(reads.size() + " rows are not in memory, the first is " + reads.get(0), null, false, false);
+        super(reads.size() + " rows are not in memory, starting with " + reads.get(0), null, false, false);
         this.reads = List.copyOf(reads);
     }
 

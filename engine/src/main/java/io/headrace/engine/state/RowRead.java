@@ -3,7 +3,7 @@ package io.headrace.engine.state;
 
 import java.util.HexFormat;
 
-/** A read of a {@link StateBase} that a command needs and that memory cannot answer. */
+/** A {@link StateBase} read that a command requires and that cannot be served from memory. */
 public abstract sealed class RowRead {
     private final long map;
     private final byte[] key;
@@ -13,12 +13,12 @@ public abstract sealed class RowRead {
         this.key = key;
     }
 
-    /** Number of the map. */
+    /** Returns the map number. */
     public long map() {
         return map;
     }
 
-    /** The key that is wanted, or the first one that may be; nobody writes to it. */
+    /** Returns the requested key, or the start key of a range. The array must not be modified. */
     public byte[] key() {
         return key;
     }
@@ -28,11 +28,15 @@ public abstract sealed class RowRead {
         return "key " + HexFormat.of().formatHex(key) + " of map " + map;
     }
 
-    /** One key. */
+    /** A read of a single key. */
     public static final class Key extends RowRead {
         private final int length;
 
-        /** @param length how many bytes of the value are wanted at most */
+        /**
+         * Creates a single-key read.
+         *
+         * @param length the maximum number of value bytes to read
+         */
         public Key(long map, byte[] key, int length) {
             super(map, key);
             this.length = length;
@@ -43,9 +47,13 @@ public abstract sealed class RowRead {
         }
     }
 
-    /** A part of a walk. */
+    /** A read of a key range, as part of a scan. */
     public static final class Range extends RowRead {
-        /** @param from the part begins with the first key that is not below this one */
+        /**
+         * Creates a range read.
+         *
+         * @param from the start key, inclusive
+         */
         public Range(long map, byte[] from) {
             super(map, from);
         }

@@ -7,50 +7,50 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows below the {@link Layer}s of a {@link LayeredState}, which need not be in memory. Reads answer from memory or
- * throw {@link NotInMemory}; {@link #load} fetches what is missing. All methods are called on the partition's loop and never
- * block; arrays that are given out belong to the base: nobody writes to them.
+ * The rows beneath the {@link Layer}s of a {@link LayeredState}, which need not be in memory. Reads are served from
+ * memory or throw {@link NotInMemory}; {@link #load} fetches the missing rows. All methods are called on the
+ * partition's event loop and never block. Returned arrays are owned by the base and must not be modified.
  *
- * <p>A base changes only when a layer is written into it. Meanwhile reads may find old or new rows. That does no harm,
- * because the layer itself hides them.
+ * <p>A base changes only when a layer is written to it. Concurrent reads may see old or new rows, which is safe because
+ * the layer shadows them.
  */
 public interface StateBase {
 
     /**
-     * The beginning of a value.
+     * Returns a prefix of a value.
      *
-     * @param length how many of its bytes are wanted at most
-     * @return null if the key is absent
-     * @throws NotInMemory if the row would have to be loaded
+     * @param length the maximum number of bytes needed
+     * @return the prefix, or null if the key is absent
+     * @throws NotInMemory if the row must be loaded first
      */
     byte @Nullable [] head(long map, byte[] key, int length);
 
     /**
-     * Walks up a map from the first key that is not below {@code from}. A step may throw {@link NotInMemory}, which asks for
-     * the range from {@code from} on and not from the present key: the walk is repeated from its beginning, and looks for
-     * loaded rows there.
+     * Scans a map in ascending key order, starting at {@code from} (inclusive). Any step may throw {@link NotInMemory}.
+     * The exception requests the range starting at {@code from} rather than at the current key, because the scan
+     * restarts there and looks up loaded rows by that key.
      */
     ByteScan scan(long map, byte[] from);
 
     /**
-     * The reads of one command.
+     * The reads for one command.
      *
-     * @param into receives the rows that are found
+     * @param into receives the loaded rows
      */
     record Request(List<RowRead> reads, LoadedRows into) {}
 
     /**
-     * Makes the reads in their order, at least one of them, until they have brought more than
-     * {@link LoadedRows#MAX_LOAD_BYTES} altogether.
+     * Performs the reads in order until more than {@link LoadedRows#MAX_LOAD_BYTES} have been loaded. At least one read
+     * is performed.
      */
     void load(List<Request> requests, Callback<Done> loaded);
 
-    /** Fetches what one command needs. */
+    /** Loads the rows for a single command. */
     default void load(List<RowRead> reads, LoadedRows into, Callback<LoadedRows> loaded) {
         load(List.of(new Request(reads, into)), Callback.of(done -> loaded.done(into), loaded::failed));
     }
 
-    /** A base without rows. */
+    /** An empty base. */
     StateBase EMPTY = new StateBase() {
         @Override
         public byte @Nullable [] head(long map, byte[] key, int length) {
@@ -64,7 +64,7 @@ public interface StateBase {
 
         @Override
         public void load(List<Request> requests, Callback<Done> loaded) {
-            throw new IllegalStateException("nothing is missing of an empty base");
+            throw new IllegalStateException("an empty base has no rows to load");
         }
     };
 }

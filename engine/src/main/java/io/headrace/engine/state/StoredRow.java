@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.state;
 
-/** A key with its value, as it was loaded; nobody writes to either. */
+/** A loaded key and its value. Neither array may be modified. */
 public final class StoredRow {
     private final byte[] key;
     private final byte[] value;

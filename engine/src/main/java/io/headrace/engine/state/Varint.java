@@ -3,11 +3,11 @@ package io.headrace.engine.state;
 
 import io.netty.buffer.ByteBuf;
 
-/** Variable-length integers in base 128, lowest group first: small values take few bytes. */
+/** Base-128 variable-length integer encoding, least significant group first. */
 public final class Varint {
     private Varint() {}
 
-    /** Writes 64 bits as an unsigned number: 1 byte below 128, at most 10. */
+    /** Writes an unsigned 64-bit value in 1 to 10 bytes. Values below 128 take one byte. */
     public static void write(ByteBuf out, long value) {
         long rest = value;
         while ((rest & ~0x7FL) != 0) {
@@ -26,10 +26,10 @@ public final class Varint {
                 return value;
             }
         }
-        throw new IllegalStateException("a number of the snapshot has more than 64 bits");
+        throw new IllegalStateException("varint in snapshot exceeds 64 bits");
     }
 
-    /** Writes a number that may be negative: zigzag, so that small absolute values stay short. */
+    /** Writes a signed value using zigzag encoding, which keeps small absolute values short. */
     public static void writeSigned(ByteBuf out, long value) {
         write(out, (value << 1) ^ (value >> 63));
     }

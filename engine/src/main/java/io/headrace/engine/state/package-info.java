@@ -1,23 +1,22 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Large keyed state of a partition behind a small port: ordered maps of bytes to bytes, which need not fit into memory.
- * Runs on its partition's loop; must never block it, nor change anything but through the methods of the port.
+ * A partition's keyed state: sorted byte maps that may be larger than memory. Runs on the partition's event loop and
+ * must never block it. State may be changed only through the port's methods.
  *
- * <p>{@link io.headrace.engine.state.KeyedState} is the port for state machines.
+ * <p>{@link io.headrace.engine.state.KeyedState} is the port used by state machines.
  * {@link io.headrace.engine.state.LayeredState} implements it with up to three layers:
  *
  * <ol>
- *   <li>the changes since the last checkpoint began, on the heap;
- *   <li>the frozen changes that this checkpoint is writing, if one is under way;
- *   <li>the {@link io.headrace.engine.state.StateBase} with everything older.
+ *   <li>the changes since the last checkpoint started, on the heap;
+ *   <li>the frozen changes being written by the checkpoint in progress, if any;
+ *   <li>the {@link io.headrace.engine.state.StateBase}, which holds all older data.
  * </ol>
  *
- * <p>Puts and removals go into the newest {@link io.headrace.engine.state.Layer} without a read. Reads look through all
- * layers. A read that the base cannot answer from memory ends the command's execution with
- * {@link io.headrace.engine.state.NotInMemory}. The partition has all rows loaded that the command is known to need,
- * and executes it again with these rows at hand. So it completes however small the cache is. A page of a table ends
- * early where the next rows are not in memory.
+ * <p>Puts and removals are blind writes to the newest {@link io.headrace.engine.state.Layer}. Reads consult all layers.
+ * A read that the base cannot serve from memory aborts the command with {@link io.headrace.engine.state.NotInMemory}.
+ * The partition then loads all rows that the command is known to need and re-executes it with those rows pinned, so it
+ * completes regardless of the cache size. A table page ends early at the first row that is not in memory.
  */
 @NullMarked
 package io.headrace.engine.state;

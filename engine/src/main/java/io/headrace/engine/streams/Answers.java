@@ -8,10 +8,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The calls of a step, all of them answered. */
+/** The completed calls of a workflow step and their replies. */
 record Answers(List<Call> calls, List<@Nullable SegmentReply> replies) {
 
-    /** Lengths of the segments that were asked for, by name; those that do not exist are left out. */
+    /** Returns the queried segment lengths by segment name, omitting segments that do not exist. */
     SortedMap<String, Long> lengths() {
         SortedMap<String, Long> lengths = new TreeMap<>();
         for (int i = 0; i < calls.size(); i++) {

@@ -35,26 +35,27 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scales streams by their load. Asks {@link ScaleRule} about each report and does what it says; if the stream is busy
- * or the {@link HeapQuota} is used up, it asks again later. Also tells clients what was decided and why. The latest verdict on
- * each segment is volatile; verdicts that had an effect are rows.
+ * Scales streams according to their load. Evaluates {@link ScaleRule} for each load report and applies the decision, or
+ * re-evaluates it later if the stream is busy or the {@link HeapQuota} is exhausted. Also exposes decisions and their
+ * reasons to clients. The latest verdict per segment is kept only in memory; verdicts that took effect are stored as
+ * rows.
  */
 final class AutoScaling {
-    /** Streams that one tick looks at, to bound its time. */
+    /** Maximum number of streams checked per tick. Bounds the tick duration. */
     private static final int STREAMS_PER_TICK = 16;
 
     private final ScaleLimits limits;
     private final NavigableMap<StreamName, Watch> watches = new TreeMap<>();
 
-    /** The last stream that a tick looked at; null to begin with the first. */
+    /** The last stream checked by a tick, or null to start from the first. */
     private @Nullable StreamName swept;
 
-    /** What is known of the load of a stream. */
+    /** Load tracking state for one stream. */
     private static final class Watch {
-        /** Identifies the epoch, also if the stream was deleted and created again under its name. */
+        /** Identifies the epoch, even if the stream was recreated under the same name. */
         long epochCreatedMillis;
 
-        /** The latest verdict on each segment of that epoch. */
+        /** The latest verdict for each segment in the epoch. */
         final Map<Long, Verdict> latest = new TreeMap<>();
 
         /** Segments to split or merge once the stream is not busy and the quota allows it. */
@@ -81,7 +82,7 @@ final class AutoScaling {
         if (stream != null) {
             consider(stream, command.segmentId(), command.load(), c);
         }
-        // The reply says nothing about the stream, so it need not be confirmed by the log, which would cost a frame.
+        // The reply exposes no stream state, so skip the log confirmation, which would cost a frame.
         c.turn().reply(replyTo, Accepted.INSTANCE);
     }
 
@@ -122,7 +123,7 @@ final class AutoScaling {
         return new Verdict(c.now(), stream.row.currentEpoch(), segmentId, targetRate, load, decision);
     }
 
-    /** Carries out a decision, and stores the verdict if it had an effect other than renewing a cold marker. */
+    /** Applies a decision and stores the verdict if it took effect, unless it only renewed a cold marker. */
     private static void act(StreamData stream, Verdict verdict, Context c) {
         Decision decision = verdict.decision();
         boolean news = true;
@@ -145,7 +146,7 @@ final class AutoScaling {
         }
     }
 
-    /** If the stream is not busy and the quota allows it, decides again on the segments that waited for that. */
+    /** Re-evaluates postponed splits and merges if the stream is not busy and the quota allows growth. */
     void proceed(StreamData stream, Context c) {
         Watch watch = watches.get(stream.name());
         while (watch != null && !watch.waiting.isEmpty() && canScale(stream, c)) {
@@ -158,12 +159,15 @@ final class AutoScaling {
         }
     }
 
-    /** A segment that was reported as silent stays so until its next report: its load is still valid now. */
+    /** Refreshes the timestamp of an idle report, which remains valid until the segment's next report. */
     private static Load present(Load load, long now) {
         return load.silent() ? Load.silence(load.scaleType(), load.ageMillis(), now) : load;
     }
 
-    /** Takes up merges that a former owner did not get to, because a silent segment is reported only once. */
+    /**
+     * Resumes merges that the previous owner did not start. This is needed because an idle segment is reported only
+     * once.
+     */
     void recovered(StreamData stream, Context c) {
         for (ColdRow cold : stream.cold.values()) {
             if (cold.isForEver() && stream.current().contains(cold.segmentId())) {
@@ -177,7 +181,9 @@ final class AutoScaling {
         }
     }
 
-    /** Forgets deleted streams, and retries those that waited for the quota: nothing signals that it allows more again. */
+    /**
+     * Stops tracking deleted streams and retries those blocked by the quota, which does not signal when heap is freed.
+     */
     void tick(Context c) {
         for (int i = 0; i < STREAMS_PER_TICK && !watches.isEmpty(); i++) {
             StreamName next = swept == null ? watches.firstKey() : watches.higherKey(swept);
@@ -197,7 +203,7 @@ final class AutoScaling {
     void describe(StreamCommand.GetScaling command, ReplyTo<? super StreamReply> replyTo, Context c) {
         StreamData stream = c.state().stream(command.stream());
         if (stream == null) {
-            c.fail(replyTo, Code.NOT_FOUND, "there is no stream " + command.stream());
+            c.fail(replyTo, Code.NOT_FOUND, "stream " + command.stream() + " does not exist");
             return;
         }
         List<SegmentScaling> segments = stream.isSealed()

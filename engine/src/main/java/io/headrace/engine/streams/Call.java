@@ -6,30 +6,30 @@ import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.streams.api.StreamCommand;
 import org.jspecify.annotations.Nullable;
 
-/** An idempotent call to a partition. It is repeated until it gets one of its {@link FinalReplies}. */
+/** An idempotent call to a partition, retried until it receives one of its {@link FinalReplies}. */
 sealed interface Call {
 
     /**
-     * A call to the partition of a segment.
+     * A call to the partition that owns a segment.
      *
-     * @param mayHaveEnded whether the call is also complete if the segment is sealed or gone, because the workflow has
-     *     another way then
+     * @param mayHaveEnded whether a sealed or deleted segment also completes the call, because the workflow has a
+     *     fallback
      */
     record ToSegment(SegmentCommand command, boolean mayHaveEnded) implements Call {
         ToSegment(SegmentCommand command) {
             this(command, false);
         }
 
-        /** Whether the reply completes the call; if not, it is repeated later. */
+        /** Returns true if the reply completes the call, false if the call must be retried. */
         boolean accepts(SegmentReply reply) {
             return (mayHaveEnded && isEnd(reply)) || FinalReplies.has(command, reply);
         }
     }
 
-    /** A call to the partition of a scope. */
+    /** A call to the partition that owns a scope. */
     record ToStream(StreamCommand command) implements Call {}
 
-    /** Whether the reply says that the segment takes no more data. */
+    /** Returns whether the reply indicates a sealed or deleted segment. */
     static boolean isEnd(@Nullable SegmentReply reply) {
         return reply instanceof SegmentReply.Sealed || reply instanceof SegmentReply.NoSuchSegment;
     }

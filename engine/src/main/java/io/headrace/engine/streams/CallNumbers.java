@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * Numbers the calls of this owner of the partition, and keeps the numbers of unfinished calls by the slot they go to.
- * Volatile: a new owner starts over, which is safe because each call also carries the number of its owner.
+ * Assigns sequence numbers to the calls of the current partition owner and tracks in-flight calls by target slot. Not
+ * persisted: a new owner restarts the sequence, which is safe because each call also carries the owner number.
  */
 final class CallNumbers {
     private final int caller;
@@ -18,30 +18,30 @@ final class CallNumbers {
     private long owner;
     private long last;
 
-    /** @param caller number of this partition */
+    /** @param caller the index of this partition */
     CallNumbers(int caller) {
         this.caller = caller;
     }
 
-    /** Takes over as owner {@code number} of the partition. */
+    /** Sets the owner number used to stamp calls. */
     void begin(long number) {
         owner = number;
     }
 
-    /** The number of a new call. */
+    /** Registers a new call and returns its sequence number. */
     long next(int slot) {
         last++;
         open.computeIfAbsent(slot, s -> new TreeSet<>()).add(last);
         return last;
     }
 
-    /** Number of unfinished calls to a slot. */
+    /** Returns the number of in-flight calls to a slot. */
     int open(int slot) {
         TreeSet<Long> numbers = open.get(slot);
         return numbers == null ? 0 : numbers.size();
     }
 
-    /** The stamp for an unfinished call that is made, or repeated, now. */
+    /** Creates the stamp for sending or retrying a call. */
     CallStamp stamp(int slot, long number) {
         TreeSet<Long> numbers = open.get(slot);
         return new CallStamp(
@@ -56,7 +56,7 @@ final class CallNumbers {
         }
     }
 
-    /** Whether an incoming call is an unfinished one of this owner. */
+    /** Returns whether an incoming call was sent by this owner and is still in flight. */
     boolean isOpen(int slot, CallStamp stamp) {
         TreeSet<Long> numbers = open.get(slot);
         return stamp.caller() == caller

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The calls that workflows are made of. */
+/** Factory methods for workflow calls. */
 final class Calls {
 
     private Calls() {}
@@ -29,7 +29,7 @@ final class Calls {
                 stream.mirror == null ? create : new SegmentCommand.CreateMirrored(create, stream.mirror));
     }
 
-    /** Creates segments that take the writers that the stream takes. */
+    /** Returns calls that create segments. Segments of a mirrored stream accept only the mirror's writers. */
     static List<Call> createAll(
             StreamData stream, Collection<SegmentRange> segments, StreamConfiguration configuration) {
         List<Call> calls = new ArrayList<>(segments.size());
@@ -37,12 +37,14 @@ final class Calls {
         return calls;
     }
 
-    /** Creates a segment whose load is not measured. */
+    /** Returns a call that creates a segment without load measurement. */
     static Call createPlain(String segment, StreamConfiguration configuration) {
         return new Call.ToSegment(new SegmentCommand.Create(segment, 0, 0, configuration.rolloverBytes()));
     }
 
-    /** Drops data. The source of a mirrored stream may have dropped more than has been copied. */
+    /**
+     * Returns a call that truncates a segment. In a mirrored stream, the offset may be beyond the data copied so far.
+     */
     static Call truncate(StreamData stream, long segmentId, long offset) {
         String segment = SegmentNames.segment(stream.name(), segmentId);
         return new Call.ToSegment(
@@ -72,7 +74,7 @@ final class Calls {
         return calls;
     }
 
-    /** What came back from {@link #lengths}, by segment id. */
+    /** Extracts the results of the {@link #lengths} calls, keyed by segment ID. */
     static SortedMap<Long, Long> lengths(StreamName stream, Collection<Long> segmentIds, Answers answers) {
         SortedMap<String, Long> byName = answers.lengths();
         SortedMap<Long, Long> lengths = new TreeMap<>();

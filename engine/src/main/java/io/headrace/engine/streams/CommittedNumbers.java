@@ -6,8 +6,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Sets of numbers, as ranges: the first number of each to its last. Owners count up, so a set is mostly one range. There are never
- * more than {@link #MAX_RANGES}: then the gap between the two lowest is closed, as if its numbers were in the set.
+ * Operations on sets of commit numbers, stored as ranges that map the first number to the last. Owners use increasing
+ * numbers, so a set is usually a single range. Above {@link #MAX_RANGES}, the two lowest ranges are merged and the
+ * numbers between them are treated as committed.
  */
 final class CommittedNumbers {
     static final int MAX_RANGES = 64;

@@ -15,25 +15,22 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Remembers how transactions ended, for a day if there is heap for that, also after their stream is deleted. Outcomes are
- * kept in the order in which the transactions ended.
- */
+/** Retains transaction outcomes in completion order, for one day if heap allows. Outcomes outlive their stream. */
 final class Completed {
-    /** Heap that an outcome takes, roughly. */
+    /** Estimated heap usage per outcome. */
     static final long BYTES_PER_OUTCOME = 128;
 
-    /** Additional heap for each stream with outcomes, roughly. */
+    /** Estimated heap overhead per stream that has outcomes. */
     private static final long BYTES_PER_STREAM = 256;
 
-    /** By transaction, whose id no other transaction of the partition has. */
+    /** Keyed by transaction ID, which is unique within the partition. */
     private final Map<UUID, CompletedRow> all = new LinkedHashMap<>();
 
     private final Map<StreamName, Deque<CompletedRow>> streams = new HashMap<>();
 
     void put(CompletedRow outcome) {
         Deque<CompletedRow> rows = streams.computeIfAbsent(outcome.name(), name -> new ArrayDeque<>(1));
-        // All rows of a stream share its name: copies would take most of their heap.
+        // Share one name instance per stream, because copies would dominate the heap usage.
         StreamName name = rows.isEmpty() ? outcome.name() : rows.getFirst().name();
         CompletedRow row = new CompletedRow(name, outcome.id(), outcome.committed(), outcome.atMillis());
         rows.add(row);
@@ -44,7 +41,7 @@ final class Completed {
         CompletedRow known = all.remove(row.id());
         if (known != null) {
             streams.computeIfPresent(known.name(), (name, rows) -> {
-                // Rows are removed oldest first, so this finds it at once.
+                // Rows are removed oldest first, so the search ends at the first element.
                 rows.removeFirstOccurrence(known);
                 return rows.isEmpty() ? null : rows;
             });
@@ -57,7 +54,7 @@ final class Completed {
         return row != null && row.name().equals(stream) ? row : null;
     }
 
-    /** The newest outcomes of a stream: true if committed, false if aborted. */
+    /** Returns the most recent outcomes of a stream: true if committed, false if aborted. */
     Map<UUID, Boolean> latest(StreamName stream, int limit) {
         Map<UUID, Boolean> latest = new HashMap<>();
         Deque<CompletedRow> rows = streams.get(stream);
@@ -71,15 +68,15 @@ final class Completed {
         return latest;
     }
 
-    /** Estimated heap of all outcomes. */
+    /** Returns the estimated heap usage of all outcomes. */
     private long bytes() {
         return BYTES_PER_OUTCOME * all.size() + BYTES_PER_STREAM * streams.size();
     }
 
     /**
-     * The outcome to forget after one of {@code stream} was added; null if all take no more than {@code maxBytes}. It is
-     * the oldest of the stream if that has more than half of them, so that a busy stream does not displace the outcomes of
-     * others; else it is the oldest of all.
+     * Returns the outcome to evict after adding one for {@code stream}, or null if the total is within
+     * {@code maxBytes}. A stream that holds more than half of all outcomes evicts its own oldest, so that a busy stream
+     * cannot displace other streams. Otherwise the globally oldest outcome is evicted.
      */
     @Nullable
     CompletedRow surplus(StreamName stream, long maxBytes) {
@@ -93,8 +90,8 @@ final class Completed {
     }
 
     /**
-     * Up to {@code limit} rows, oldest first: those that ended before a time, and those without which the others take no
-     * more than {@code maxBytes}.
+     * Returns up to {@code limit} rows, oldest first, that completed before {@code beforeMillis} or must be evicted to
+     * stay within {@code maxBytes}.
      */
     List<CompletedRow> expired(long beforeMillis, long maxBytes, int limit) {
         List<CompletedRow> expired = new ArrayList<>();

@@ -11,9 +11,9 @@ import io.headrace.engine.streams.api.StreamReply.Code;
 import io.headrace.engine.streams.api.StreamReply.Failed;
 import java.util.Set;
 
-/** One turn of the machine: gives its parts the state, and every action that changes it or leaves the partition. */
+/** Gives handlers access to the state during one turn, and provides the operations that modify it or produce output. */
 final class Context {
-    /** Largest row that a command may make, in bytes: a safe distance from the largest record. */
+    /** Maximum size of a row created by a command. Leaves a safety margin below the maximum record size. */
     private static final int MAX_ROW_BYTES = 768 << 10;
 
     private final Turn<StreamCommand, StreamReply> turn;
@@ -23,7 +23,7 @@ final class Context {
     private final HeapQuota quota;
     private final Set<Subject> released;
 
-    /** @param released receives the subjects whose work has ended in this turn */
+    /** @param released collects the subjects whose work completes in this turn */
     Context(
             Turn<StreamCommand, StreamReply> turn,
             State state,
@@ -55,7 +55,7 @@ final class Context {
         return quota;
     }
 
-    /** Logs a new value of a row; when this returns, the state has it. */
+    /** Logs a row and immediately applies it to the state. */
     void put(Row row) {
         turn.log(RowCodec.record(RowCodec.PUT, row));
     }
@@ -64,12 +64,12 @@ final class Context {
         turn.log(RowCodec.record(RowCodec.REMOVE, row));
     }
 
-    /** Whether a row that holds what a caller sent is small enough to be logged. */
+    /** Returns whether a row with caller-supplied data is small enough to be logged. */
     static boolean fits(Row row) {
         return RowCodec.record(RowCodec.PUT, row).size() <= MAX_ROW_BYTES;
     }
 
-    /** Replies once it is certain that what the reply says was still true when the command was executed. */
+    /** Sends a reply once the log confirms that the state was not stale when the command executed. */
     void reply(ReplyTo<? super StreamReply> replyTo, StreamReply reply) {
         turn.replyConfirmed(replyTo, reply);
     }
@@ -78,17 +78,17 @@ final class Context {
         reply(replyTo, new Failed(code, message));
     }
 
-    /** Refuses a caller because the {@link #quota} is used up. */
+    /** Rejects a command because the {@link #quota} is exhausted. */
     void failForQuota(ReplyTo<? super StreamReply> replyTo) {
         reply(replyTo, quota.refusal(now()));
     }
 
-    /** Lets a caller wait until {@link #answer} is called for the event. */
+    /** Parks a caller until {@link #answer} is called for the event. */
     void park(Subject subject, Waiters.Event event, ReplyTo<? super StreamReply> replyTo) {
         waiters.park(subject, event, replyTo, turn);
     }
 
-    /** Whether a caller waits for {@link #answer}. */
+    /** Returns whether any caller is waiting for the event. */
     boolean isAwaited(Subject subject, Waiters.Event event) {
         return waiters.isAwaited(subject, event);
     }
@@ -97,18 +97,18 @@ final class Context {
         waiters.answer(subject, event, reply, turn);
     }
 
-    /** Defers a command until the work on the subject has ended. */
+    /** Queues a command until the subject's current work completes. */
     void enqueue(Subject subject, StreamCommand command, ReplyTo<? super StreamReply> replyTo) {
         waiters.enqueue(subject, command, replyTo, turn);
     }
 
-    /** Logs the next work on a subject, and begins it. */
+    /** Logs and starts the next work item for a subject. */
     void begin(Subject subject, Work work) {
         put(new WorkRow(subject, work));
         workflows.start(subject);
     }
 
-    /** Begins the work that the state holds for a subject, or its current step again. */
+    /** Starts or restarts the current step of the subject's stored work. */
     void start(Subject subject) {
         workflows.start(subject);
     }
@@ -117,7 +117,7 @@ final class Context {
         return workflows.isRunning(subject);
     }
 
-    /** Ends the work on a subject. Whatever waits for that is taken up at the end of this turn. */
+    /** Completes the subject's work. Pending operations resume at the end of this turn. */
     void end(Subject subject) {
         Work work = state.work(subject);
         if (work != null) {
@@ -126,7 +126,7 @@ final class Context {
         released.add(subject);
     }
 
-    /** Looks, at the end of this turn, whether there is something to be done on a subject. */
+    /** Schedules a check for pending operations on the subject at the end of this turn. */
     void release(Subject subject) {
         released.add(subject);
     }

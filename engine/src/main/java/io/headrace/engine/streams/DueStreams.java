@@ -6,8 +6,8 @@ import io.headrace.engine.streams.api.StreamName;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells which streams of a {@link Schedule} are due: a hand goes round the clock face once a period. Its place follows from
- * the current time, so a new owner goes on where the former one was. Volatile.
+ * Iterates over the streams of a {@link Schedule} as they become due, completing one round per period. The position is
+ * derived from the current time and is not persisted, so a new owner resumes where the previous one stopped.
  */
 final class DueStreams {
     private final long periodMillis;
@@ -17,14 +17,14 @@ final class DueStreams {
     /** @param periodMillis 1 ms to 2^31 - 1 ms */
     DueStreams(long periodMillis) {
         if (periodMillis < 1 || periodMillis > Integer.MAX_VALUE) {
-            throw new IllegalArgumentException("a period has 1 to 2^31 - 1 ms, not " + periodMillis);
+            throw new IllegalArgumentException("periodMillis must be between 1 and 2^31 - 1, got " + periodMillis);
         }
         this.periodMillis = periodMillis;
     }
 
     /**
-     * The next stream whose time has come; null if there is none. If the hand is more than a whole round late, or the
-     * clock was set back to an earlier round, it starts again at the present time.
+     * Returns the next due stream, or null if none is due. Resets to the current time if the cursor lags by more than a
+     * full round or the clock was set back to an earlier round.
      */
     @Nullable
     StreamName next(Schedule schedule, long nowMillis) {

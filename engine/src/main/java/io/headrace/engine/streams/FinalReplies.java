@@ -21,11 +21,13 @@ import io.headrace.engine.streams.api.StreamReply.UpdateSubscriberStatus;
 import java.util.Map;
 import java.util.Set;
 
-/** The replies which mean that a {@link Call} has had its effect. After any other one it is repeated later. */
+/** Defines the replies that complete a {@link Call}. Any other reply causes a retry. */
 final class FinalReplies {
     private static final Set<Class<?>> CREATED = Set.of(Ok.class, AlreadyExists.class);
 
-    /** Of all other commands, such as to seal or delete: a segment that is gone or sealed leaves nothing to be done. */
+    /**
+     * The default for all other commands, such as seal and delete: a sealed or deleted segment needs no further action.
+     */
     private static final Set<Class<?>> CHANGED = Set.of(Ok.class, Sealed.class, NoSuchSegment.class);
 
     private static final Map<Class<? extends SegmentCommand>, Set<Class<?>>> OF_SEGMENTS = Map.ofEntries(
@@ -42,7 +44,7 @@ final class FinalReplies {
             entry(
                     SegmentCommand.AppendAt.class,
                     Set.of(Ok.class, SegmentReply.ConditionFailed.class, Sealed.class, NoSuchSegment.class)),
-            // If nothing was updated, this is a repeat, or somebody else has changed the value.
+            // A failed update means that this is a retry or that a client has changed the value.
             entry(
                     SegmentCommand.UpdateAttribute.class,
                     Set.of(SegmentReply.AttributeUpdated.class, Sealed.class, NoSuchSegment.class)));
@@ -71,11 +73,11 @@ final class FinalReplies {
         return OF_SEGMENTS.getOrDefault(command.getClass(), CHANGED).contains(reply.getClass());
     }
 
-    /** @throws IllegalArgumentException if no workflow makes such a call */
+    /** @throws IllegalArgumentException if the command is not used by any workflow */
     static boolean has(StreamCommand command, StreamReply reply) {
         Set<StreamReply> replies = OF_STREAMS.get(command.getClass());
         if (replies == null) {
-            throw new IllegalArgumentException("not a call: " + command.getClass());
+            throw new IllegalArgumentException("unsupported workflow call: " + command.getClass());
         }
         return replies.contains(reply);
     }

@@ -37,9 +37,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reader groups as the controller knows them: a configuration, a state stream in the group's scope, and, if the group
- * has a say in retention, subscriptions to its streams, which may belong to other scopes and partitions. The streams
- * need not exist.
+ * Manages reader groups in the controller. A group has a configuration, a state stream in its scope and, if it takes
+ * part in retention, subscriptions to its streams. These streams may belong to other scopes and partitions, and need
+ * not exist.
  */
 final class GroupLifecycle implements Workflow {
     private static final long STATE_ROLLOVER_BYTES = 4 << 20;
@@ -100,23 +100,20 @@ final class GroupLifecycle implements Workflow {
         } else if (!isValid(wanted)
                 || wanted.id().equals(ReaderGroupConfiguration.NO_ID)
                 || !Context.fits(with(next, GroupState.ACTIVE, wanted))) {
-            c.fail(
-                    replyTo,
-                    Code.INVALID_ARGUMENT,
-                    "the reader group " + name + " has no id, or is not within the limits");
+            c.fail(replyTo, Code.INVALID_ARGUMENT, "reader group " + name + " has no ID or an invalid configuration");
         } else if (group != null && (group.state() != GroupState.ACTIVE || SubscriptionRenewal.isRunning(group, c))) {
             c.enqueue(subject, command, replyTo);
         } else if (group != null && !group.configuration().id().equals(wanted.id())) {
             c.fail(
                     replyTo,
                     Code.ALREADY_EXISTS,
-                    "there is another reader group " + name + ": delete it if this one is to be mirrored");
+                    "reader group " + name + " already exists with a different ID; delete it before mirroring");
         } else if (group != null && group.configuration().generation() >= wanted.generation()) {
             c.reply(replyTo, created(group));
         } else if (!c.quota().allowsNew()) {
             c.failForQuota(replyTo);
         } else {
-            // An update subscribes the group, and leaves its state stream alone.
+            // The update workflow subscribes the group without touching its state stream.
             c.put(next);
             c.enqueue(subject, command, replyTo);
             c.begin(subject, new UpdateGroup(wanted));
@@ -135,7 +132,7 @@ final class GroupLifecycle implements Workflow {
 
     void get(StreamCommand.GetReaderGroup command, ReplyTo<? super StreamReply> replyTo, Context c) {
         if (c.state().scope(command.scope()) == null) {
-            c.fail(replyTo, Code.NOT_FOUND, "there is no scope " + command.scope());
+            c.fail(replyTo, Code.NOT_FOUND, "scope " + command.scope() + " does not exist");
             return;
         }
         GroupRow group = find(command.scope(), command.group(), c);
@@ -267,7 +264,7 @@ final class GroupLifecycle implements Workflow {
         return calls;
     }
 
-    /** The streams that a group of this configuration subscribes to. */
+    /** Returns the streams that a group with this configuration subscribes to. */
     private static SortedSet<StreamName> streams(ReaderGroupConfiguration configuration) {
         SortedSet<StreamName> streams = new TreeSet<>();
         if (configuration.isSubscriber()) {

@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the heap that the state of a partition takes, which is all in memory. From four fifths of the limit on nothing
- * new is created, and from the limit on nothing grows. Commands that free memory are always executed, and work that has
- * begun is finished.
+ * Limits the heap usage of a partition's state, which is held entirely in memory. At 80% of the limit, new resources
+ * are rejected; at the limit, existing resources cannot grow. Commands that free memory are always executed, and work
+ * in progress is completed.
  */
 final class HeapQuota {
     private static final Logger LOG = LoggerFactory.getLogger(HeapQuota.class);
@@ -30,29 +30,32 @@ final class HeapQuota {
         this.forNew = forMore / 5 * 4;
     }
 
-    /** Whether one more scope, stream, reader group or table can be made. */
+    /** Returns whether another scope, stream, reader group or table may be created. */
     boolean allowsNew() {
         return size.bytes() < forNew;
     }
 
-    /** Whether existing streams, reader groups and tables can grow. */
+    /** Returns whether existing streams, reader groups and tables may grow. */
     boolean allowsGrowth() {
         return size.bytes() < forMore;
     }
 
-    /** Whether a row can replace a former one, or be added if that is null. It always can if it is no larger. */
+    /**
+     * Returns whether a row may replace {@code former}, which is null for an insert. A replacement of equal or smaller
+     * size is always allowed.
+     */
     boolean allows(Row next, @Nullable Row former) {
         return allowsGrowth() || (former != null && size.of(next) <= size.of(former));
     }
 
-    /** The reply to a caller who is refused. It is also logged, at most once an hour. */
+    /** Creates the reply for a rejected command, and logs a warning at most once per hour. */
     Failed refusal(long now) {
-        String message = "out of heap for metadata: streams, reader groups, tables and transactions use "
-                + mib(size.bytes()) + "; from " + mib(forNew) + " on nothing new can be created, from " + mib(forMore)
-                + " on nothing can grow; delete some, or give the server a larger heap";
+        String message = "metadata heap quota exceeded: streams, reader groups, tables and transactions use "
+                + mib(size.bytes()) + " (creation limit " + mib(forNew) + ", growth limit " + mib(forMore)
+                + "); delete unused resources or increase the server's heap size";
         if (now >= nextWarning) {
             nextWarning = now + MILLIS_PER_WARNING;
-            LOG.warn("streams-{} refuses clients: {}", partition, message);
+            LOG.warn("Partition streams-{} is rejecting requests: {}", partition, message);
         }
         return new Failed(Code.RESOURCE_EXHAUSTED, message);
     }
@@ -61,12 +64,12 @@ final class HeapQuota {
         return (bytes >> 20) + " MiB";
     }
 
-    /** Bytes of heap that the state may still take. */
+    /** Returns the remaining quota in bytes. */
     long left() {
         return Math.max(0, forMore - size.bytes());
     }
 
-    /** Heap in use as a fraction of the limit. */
+    /** Returns the heap usage as a fraction of the limit. */
     double taken() {
         return (double) size.bytes() / forMore;
     }

@@ -28,9 +28,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Key-value tables as the controller knows them: a configuration and a fixed number of table segments, which share the
- * key space in equal parts. A table that is created again under an old name gets new segment numbers, so that a client
- * that still has the old table open cannot write into the new one.
+ * Manages key-value tables in the controller. A table has a configuration and a fixed number of table segments that
+ * divide the key space evenly. A recreated table gets new segment numbers, so that a client that still has the old
+ * table open cannot write to the new one.
  */
 final class KeyValueTables implements Workflow {
 
@@ -41,8 +41,9 @@ final class KeyValueTables implements Workflow {
             c.fail(
                     replyTo,
                     Code.INVALID_ARGUMENT,
-                    "a table must have 1 to " + ScalingPolicy.MAX_SEGMENTS + " partitions and keys of 1 to "
-                            + TableConfiguration.MAX_KEY_BYTES + " bytes, with a primary part of at least 1 byte");
+                    "table must have 1 to " + ScalingPolicy.MAX_SEGMENTS + " partitions, a total key length of 1 to "
+                            + TableConfiguration.MAX_KEY_BYTES + " bytes and a primary key of at least 1 byte, got "
+                            + configuration);
         } else if (!Names.isUserName(command.table())) {
             c.reply(replyTo, CreateTableStatus.INVALID_TABLE_NAME);
         } else if (scope == null || scope.row.removing()) {
@@ -91,7 +92,7 @@ final class KeyValueTables implements Workflow {
     void segments(StreamCommand.GetTableSegments command, ReplyTo<? super StreamReply> replyTo, Context c) {
         TableRow table = findActive(command.scope(), command.table(), c);
         if (table == null) {
-            c.fail(replyTo, Code.NOT_FOUND, "there is no table " + command.table() + " in scope " + command.scope());
+            c.fail(replyTo, Code.NOT_FOUND, "table " + command.table() + " does not exist in scope " + command.scope());
         } else {
             c.reply(replyTo, new Segments(segments(table)));
         }
@@ -131,7 +132,7 @@ final class KeyValueTables implements Workflow {
         return calls;
     }
 
-    /** The commands that create the segments of a table. */
+    /** Returns the commands that create a table's segments. */
     static List<SegmentCommand.CreateTable> creations(TableRow table) {
         TableConfiguration configuration = table.configuration();
         int keyLength = configuration.primaryKeyLength() + configuration.secondaryKeyLength();
@@ -185,7 +186,9 @@ final class KeyValueTables implements Workflow {
         return data == null ? null : data.tables.get(table);
     }
 
-    /** The table if it is active; to clients it does not exist before or after that. */
+    /**
+     * Returns the table if it is active, otherwise null. Clients cannot see tables that are being created or deleted.
+     */
     private static @Nullable TableRow findActive(String scope, String table, Context c) {
         TableRow row = find(scope, table, c);
         return row != null && row.state() == TableState.ACTIVE ? row : null;

@@ -11,11 +11,12 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * The leases of open transactions: until when each may go without a ping. Volatile: a new owner of the partition gives
- * all open transactions a fresh lease, for it cannot know which pings the former one has answered.
+ * Tracks the leases of open transactions, which expire unless renewed by a ping. Not persisted: a new partition owner
+ * grants every open transaction a fresh lease, because it has no record of the pings that the previous owner
+ * acknowledged.
  */
 final class Leases {
-    /** The lease of a transaction, whose id no other transaction of the partition has. */
+    /** A transaction lease. Transaction IDs are unique within the partition. */
     record Lease(StreamName stream, UUID transaction, long untilMillis) {}
 
     private final Map<UUID, Lease> byTransaction = new HashMap<>();
@@ -37,18 +38,18 @@ final class Leases {
         }
     }
 
-    /** When the lease of a transaction ends; 0 if it has none. */
+    /** Returns the expiry time of a transaction's lease, or 0 if it has no lease. */
     long endOf(UUID transaction) {
         Lease lease = byTransaction.get(transaction);
         return lease == null ? 0 : lease.untilMillis();
     }
 
-    /** Number of leases that are remembered. */
+    /** Returns the number of tracked leases. */
     int size() {
         return byEnd.size();
     }
 
-    /** Takes up to {@code limit} leases that are over. */
+    /** Removes and returns up to {@code limit} expired leases. */
     List<Lease> takeExpired(long nowMillis, int limit) {
         List<Lease> expired = new ArrayList<>();
         while (expired.size() < limit && !byEnd.isEmpty() && byEnd.first().untilMillis() <= nowMillis) {

@@ -8,11 +8,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Decides which watermarks of a mark stream are kept: those of the last two days, but no more than 64 MiB. A reader
- * that is further behind has no watermark until it reaches the oldest one that is left.
+ * Determines which watermarks a mark stream retains: the last two days, up to 64 MiB. A reader that lags further
+ * receives no watermark until it reaches the oldest retained one.
  *
- * <p>A milestone is a time with the offset of the watermark written then. The next one is set after six hours or 8 MiB.
- * So there are few milestones, and up to that much more is kept. Pure functions.
+ * <p>A milestone maps a time to the offset of the watermark written at that time. One is added every six hours or 8
+ * MiB, which keeps their number small but retains up to that much extra data. All methods are pure functions.
  */
 final class Milestones {
     static final long KEPT_MILLIS = 48 * 3_600_000L;
@@ -23,11 +23,11 @@ final class Milestones {
     private Milestones() {}
 
     /**
-     * The milestones after a watermark has been written; what lies before the first of them may go.
+     * Returns the updated milestones after a watermark is written. Data before the first milestone may be truncated.
      *
-     * @param known the milestones so far: time to offset
-     * @param offset where the watermark begins
-     * @param end where it ends
+     * @param known the existing milestones, mapping time to offset
+     * @param offset the start offset of the watermark
+     * @param end the end offset of the watermark
      */
     static SortedMap<Long, Long> after(SortedMap<Long, Long> known, long nowMillis, long offset, long end) {
         TreeMap<Long, Long> milestones = new TreeMap<>(known);
@@ -43,12 +43,12 @@ final class Milestones {
         return milestones;
     }
 
-    /** Offset of the oldest watermark that is kept. There must be a milestone. */
+    /** Returns the offset of the oldest retained watermark. Requires at least one milestone. */
     static long start(SortedMap<Long, Long> milestones) {
         return milestones.values().iterator().next();
     }
 
-    /** Whether the first is not needed, because the second reaches far enough back. */
+    /** Returns whether the first milestone is redundant because the second already covers the retention limit. */
     private static boolean mayGo(NavigableMap<Long, Long> milestones, long nowMillis, long end) {
         Iterator<Map.Entry<Long, Long>> entries = milestones.entrySet().iterator();
         entries.next();

@@ -49,13 +49,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Mirrored streams: each repeats, step by step, what happens to a stream of another store, and nobody else may change it until
- * it is released. A step that is in force already is answered at once. Any other begins work, and is executed again when that has
- * ended: then it is in force.
+ * Applies the changes of a source stream to a mirrored stream, and rejects all other changes until the stream is
+ * released. A step that is already applied succeeds immediately. Any other step starts a workflow and is re-executed
+ * when the workflow completes, at which point it succeeds.
  */
 final class Mirroring implements Workflow {
 
-    /** Takes steps of one type, for a stream that is mirrored and not busy. */
+    /** Handles one step type for a mirrored stream that is not busy. */
     @FunctionalInterface
     private interface StepHandler<S> {
         void take(
@@ -86,7 +86,7 @@ final class Mirroring implements Workflow {
                 (command, stream, step, replyTo, c) -> handler.take(command, stream, type.cast(step), replyTo, c));
     }
 
-    /** Refuses a client's command if it would change a mirrored stream; false if the command may be executed. */
+    /** Rejects a client command that would modify a mirrored stream. Returns false if the command may proceed. */
     boolean refuses(StreamCommand command, ReplyTo<? super StreamReply> replyTo, Context c) {
         if (!(command instanceof StreamCommand.OfStream of) || !isChange(command)) {
             return false;
@@ -95,13 +95,12 @@ final class Mirroring implements Workflow {
         if (stream == null || stream.mirror == null) {
             return false;
         }
-        // Whoever writes transactions waits for the release, like any writer. What others want makes no sense until
-        // then.
+        // Transactional writers retry until the release, like other writers. Other changes are invalid until then.
         Code code = command instanceof StreamCommand.CreateTransaction ? Code.INTERNAL : Code.INVALID_ARGUMENT;
         c.fail(
                 replyTo,
                 code,
-                "the stream " + of.stream() + " is mirrored: until it is released, only its mirror can change it");
+                "stream " + of.stream() + " is mirrored; only its mirror can change it until it is released");
         return true;
     }
 
@@ -133,7 +132,7 @@ final class Mirroring implements Workflow {
             if (command.step() instanceof Begin begin) {
                 create(command, begin, replyTo, c);
             } else {
-                c.fail(replyTo, Code.NOT_FOUND, "there is no stream " + name);
+                c.fail(replyTo, Code.NOT_FOUND, "stream " + name + " does not exist");
             }
         } else if (stream.mirror == null && command.step() instanceof Release) {
             c.reply(replyTo, state(stream));
@@ -142,21 +141,21 @@ final class Mirroring implements Workflow {
             c.fail(
                     replyTo,
                     isNew ? Code.ALREADY_EXISTS : Code.FAILED_PRECONDITION,
-                    "the stream " + name + " exists and is not mirrored, or is released: "
-                            + (isNew ? "delete it if it is to be mirrored" : "no mirror changes it"));
+                    "stream " + name + " is not mirrored or has been released; "
+                            + (isNew ? "delete it before mirroring" : "it cannot be changed by a mirror"));
         } else if (!stream.mirror.equals(command.mirror())) {
             c.fail(
                     replyTo,
                     Code.FAILED_PRECONDITION,
-                    "the stream " + name + " belongs to the mirror " + stream.mirror
-                            + ": go on with that one, or release the stream there and delete it");
+                    "stream " + name + " belongs to mirror " + stream.mirror
+                            + "; resume that mirror, or use it to release the stream and then delete the stream");
         } else if (stream.isBusy()) {
             c.enqueue(new Subject.OfStream(name), command, replyTo);
         } else {
             try {
                 steps.get(command.step()).take(command, stream, command.step(), replyTo, c);
             } catch (IllegalArgumentException e) {
-                c.fail(replyTo, Code.INVALID_ARGUMENT, "the stream " + name + ": " + e.getMessage());
+                c.fail(replyTo, Code.INVALID_ARGUMENT, "cannot mirror stream " + name + ": " + e.getMessage());
             }
         }
     }
@@ -166,18 +165,21 @@ final class Mirroring implements Workflow {
         StreamName name = command.stream();
         ScopeData scope = c.state().scope(name.scope());
         if (scope == null || scope.row.removing()) {
-            c.fail(replyTo, Code.NOT_FOUND, "there is no scope " + name.scope());
+            c.fail(replyTo, Code.NOT_FOUND, "scope " + name.scope() + " does not exist");
             return;
         }
         if (!Names.isStreamName(name.stream())) {
             c.fail(
                     replyTo,
                     Code.INVALID_ARGUMENT,
-                    "no stream can be called " + name.stream() + ": " + Names.rule(Names.MAX_USER_NAME));
+                    "invalid stream name " + name.stream() + ": " + Names.rule(Names.MAX_USER_NAME));
             return;
         }
         if (!begin.configuration().isValid()) {
-            c.fail(replyTo, Code.INVALID_ARGUMENT, "the configuration of " + name + " is not within the limits");
+            c.fail(
+                    replyTo,
+                    Code.INVALID_ARGUMENT,
+                    "invalid configuration for stream " + name + ": a setting is out of range");
             return;
         }
         if (!c.quota().allowsNew()) {
@@ -188,7 +190,7 @@ final class Mirroring implements Workflow {
         try {
             history = MirroredEpochs.history(begin.history());
         } catch (IllegalArgumentException e) {
-            c.fail(replyTo, Code.INVALID_ARGUMENT, "the stream " + name + ": " + e.getMessage());
+            c.fail(replyTo, Code.INVALID_ARGUMENT, "cannot mirror stream " + name + ": " + e.getMessage());
             return;
         }
         Epoch last = history.get(history.size() - 1);
@@ -202,7 +204,7 @@ final class Mirroring implements Workflow {
         begin(command, new Work.CreateStream(), replyTo, c);
     }
 
-    /** Begins work, after which the command is in force. */
+    /** Starts the work that applies the command, and queues the command for re-execution. */
     private static void begin(
             StreamCommand.MirrorStream command, Work work, ReplyTo<? super StreamReply> replyTo, Context c) {
         Subject subject = new Subject.OfStream(command.stream());
@@ -231,7 +233,7 @@ final class Mirroring implements Workflow {
         StreamConfiguration wanted = step.configuration();
         ConfigurationRow present = new ConfigurationRow(stream.name(), stream.configuration);
         if (!wanted.isValid()) {
-            throw new IllegalArgumentException("the configuration is not within the limits");
+            throw new IllegalArgumentException("a configuration setting is out of range");
         } else if (wanted.equals(stream.configuration)) {
             c.reply(replyTo, state(stream));
         } else if (!c.quota().allows(new ConfigurationRow(stream.name(), wanted), present)) {
@@ -254,7 +256,7 @@ final class Mirroring implements Workflow {
         if (step.epoch() >= 0 && step.epoch() <= stream.row.currentEpoch()) {
             c.reply(replyTo, state(stream));
         } else if (stream.isSealed()) {
-            throw new IllegalArgumentException("it is sealed and has no further epochs");
+            throw new IllegalArgumentException("cannot add epoch " + step.epoch() + " to a sealed stream");
         } else if (!c.quota().allowsGrowth()) {
             c.failForQuota(replyTo);
         } else {
@@ -268,9 +270,9 @@ final class Mirroring implements Workflow {
     private static void skip(StreamData stream, Skip skip, ReplyTo<? super StreamReply> replyTo, Context c) {
         if (stream.graph.find(skip.segmentId()) == null || skip.offset() < 0) {
             throw new IllegalArgumentException(
-                    "it has no offset " + skip.offset() + " of a segment " + skip.segmentId());
+                    "offset " + skip.offset() + " in segment " + skip.segmentId() + " does not exist");
         }
-        // Only the segment knows whether this is in force.
+        // Always call the segment, because this partition does not track whether the skip was applied.
         Subject subject = new Subject.OfStream(stream.name());
         c.park(subject, Event.SKIPPED, replyTo);
         c.begin(subject, new SkipData(skip.segmentId(), skip.offset()));
@@ -281,22 +283,26 @@ final class Mirroring implements Workflow {
         if (position.isUnbounded()
                 || position.offsets().size() > StreamTruncation.MAX_CUT
                 || !StreamCuts.isKnown(stream.graph, position)) {
-            throw new IllegalArgumentException("it has not all segments of the watermark at " + position.offsets());
+            throw new IllegalArgumentException(
+                    "watermark position is empty, too large or contains unknown segments: " + position.offsets());
         }
         Emitted last = new Emitted(new Watermark(note.lower(), note.upper(), position), -1);
-        // Which segment the next one goes to is asked when it comes.
+        // The mark stream's segment is looked up when the next watermark is emitted.
         c.put(new MarkRow(
                 stream.name(), -1, last, null, false, SegmentCommand.NO_VALUE, 0, Collections.emptySortedMap()));
         c.reply(replyTo, state(stream));
     }
 
-    /** The head of the source. For segments that a reader comes to later, some stores say 0 where others say -1. */
+    /**
+     * Normalizes the source's head cut. Some stores report offset 0 instead of -1 for segments that are not yet
+     * reached.
+     */
     private static StreamCut cut(StreamData stream, StreamCut given) {
         Map<Long, Long> offsets = new TreeMap<>(given.offsets());
         given.offsets().forEach((id, offset) -> {
             SegmentRange segment = stream.graph.find(id);
             if (segment == null) {
-                throw new IllegalArgumentException("it has no segment " + id + " yet, so it cannot begin there");
+                throw new IllegalArgumentException("cannot truncate at segment " + id + ", which does not exist yet");
             }
             boolean isLater = given.offsets().keySet().stream()
                     .filter(other -> other < id)
@@ -318,7 +324,7 @@ final class Mirroring implements Workflow {
         StreamCut cut = cut(stream, step.cut());
         StreamCut former = stream.head();
         if (cut.offsets().size() > StreamTruncation.MAX_CUT || !StreamCuts.isValid(stream.graph, cut)) {
-            throw new IllegalArgumentException("no reader could be at the cut " + cut.offsets());
+            throw new IllegalArgumentException("invalid stream cut: " + cut.offsets());
         }
         if (cut.equals(former) || StreamCuts.compare(stream.graph, cut, former) != Order.EQUAL_OR_AFTER) {
             c.reply(replyTo, state(stream));

@@ -27,22 +27,25 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prepares transactions, and commits and aborts prepared ones together. A prepared transaction is an open one with a {@link
- * Preparation} in place of a lease. All that one commit decides is logged in one batch.
+ * Prepares transactions, and commits or aborts them in groups. A prepared transaction is an open transaction with a
+ * {@link Preparation} instead of a lease. Each commit decision is logged atomically in one batch.
  */
 final class PreparedTransactions {
-    /** Most prepared transactions of a stream. */
+    /** Maximum number of prepared transactions per stream. */
     static final int MAX_PREPARED = 10_000;
 
-    /** Most owners whose numbers a stream remembers, apart from those who have prepared transactions. */
+    /**
+     * Maximum number of owners per stream whose commit numbers are retained, excluding owners with prepared
+     * transactions.
+     */
     static final int MAX_OWNERS = 10_000;
 
-    /** How long the numbers of an owner who commits no more are remembered, if there are not too many owners. */
+    /** Retention time for the commit numbers of an inactive owner, unless {@link #MAX_OWNERS} is exceeded. */
     static final long OWNER_MILLIS = 365 * 86_400_000L;
 
     private static final int MAX_OWNER_LENGTH = 256;
 
-    /** Most transactions that an error names. */
+    /** Maximum number of transactions listed in an error message. */
     private static final int MAX_NAMED = 10;
 
     private final Transactions transactions;
@@ -61,32 +64,37 @@ final class PreparedTransactions {
             c.fail(
                     replyTo,
                     Code.INVALID_ARGUMENT,
-                    "the owner of a transaction has a name of 1 to " + MAX_OWNER_LENGTH + " characters, not " + length);
+                    "transaction owner name must be 1 to " + MAX_OWNER_LENGTH + " characters long, got " + length);
         } else if (command.writer().length() > Watermarks.MAX_WRITER_LENGTH) {
-            c.fail(replyTo, Code.INVALID_ARGUMENT, "the name of the writer is too long");
+            c.fail(
+                    replyTo,
+                    Code.INVALID_ARGUMENT,
+                    "writer name must be at most " + Watermarks.MAX_WRITER_LENGTH + " characters long, got "
+                            + command.writer().length());
         } else if (stream == null) {
-            c.fail(replyTo, Code.NOT_FOUND, "there is no stream " + name);
+            c.fail(replyTo, Code.NOT_FOUND, "stream " + name + " does not exist");
         } else if (row == null || row.state() != TransactionState.OPEN) {
             String state = problem(name, command.transaction(), wanted, c);
             c.fail(
                     replyTo,
                     Code.FAILED_PRECONDITION,
-                    "cannot prepare a transaction of " + name + ": " + (state.isEmpty() ? "it is committed" : state));
+                    "cannot prepare transaction on stream " + name + ": "
+                            + (state.isEmpty() ? "already committed" : state));
         } else if (wanted.equals(row.preparation())) {
             c.reply(replyTo, Accepted.INSTANCE);
         } else if (row.preparation() != null) {
             c.fail(
                     replyTo,
                     Code.FAILED_PRECONDITION,
-                    "the transaction " + row.id() + " of " + name + " is prepared already, for " + row.preparation());
+                    "transaction " + row.id() + " on stream " + name + " is already prepared for " + row.preparation());
         } else if (!stream.isOpen() || isBeingRemoved(name, c)) {
-            c.fail(replyTo, Code.FAILED_PRECONDITION, "the stream " + name + " is being sealed");
+            c.fail(replyTo, Code.FAILED_PRECONDITION, "stream " + name + " is being sealed");
         } else if (stream.preparedTransactions() >= MAX_PREPARED) {
             c.fail(
                     replyTo,
                     Code.RESOURCE_EXHAUSTED,
-                    "the stream " + name + " has " + MAX_PREPARED
-                            + " prepared transactions: commit or abort some, they do not end by themselves");
+                    "stream " + name + " has reached the limit of " + MAX_PREPARED
+                            + " prepared transactions; commit or abort some, as they do not expire");
         } else if (!c.quota().allows(prepared(row, command), row)) {
             c.failForQuota(replyTo);
         } else {
@@ -100,7 +108,7 @@ final class PreparedTransactions {
         return row.prepared(command.preparation(), command.writer(), command.timestamp());
     }
 
-    /** Whether the stream goes with its scope, and will be sealed whatever it has. */
+    /** Returns whether the stream's scope is being deleted, in which case the stream is sealed unconditionally. */
     static boolean isBeingRemoved(StreamName stream, Context c) {
         ScopeData scope = c.state().scope(stream.scope());
         return scope == null || scope.row.removing();
@@ -111,12 +119,12 @@ final class PreparedTransactions {
         StreamData stream = c.state().stream(name);
         Preparation wanted = command.preparation();
         if (stream == null) {
-            c.fail(replyTo, Code.NOT_FOUND, "there is no stream " + name);
+            c.fail(replyTo, Code.NOT_FOUND, "stream " + name + " does not exist");
             return;
         }
         NumbersRow known = stream.numbers.get(wanted.owner());
         if (known != null && CommittedNumbers.contains(known.numbers(), wanted.number())) {
-            // The answer to the same call may have been lost.
+            // This may be a retry after a lost reply.
             boolean theSame = command.transactions().stream()
                     .map(id -> Transactions.stateOf(name, id, c))
                     .allMatch(state -> state == TransactionState.COMMITTING || state == TransactionState.COMMITTED);
@@ -132,8 +140,8 @@ final class PreparedTransactions {
             c.fail(
                     replyTo,
                     Code.FAILED_PRECONDITION,
-                    "none of " + all.size() + " transactions of " + name + " was committed, because of "
-                            + problems.size() + ": " + named(problems));
+                    "no transactions were committed on stream " + name + " because " + problems.size() + " of "
+                            + all.size() + " cannot be committed: " + named(problems));
             return;
         }
         commit(stream, all, c);
@@ -142,19 +150,22 @@ final class PreparedTransactions {
         c.release(new Subject.OfStream(name));
     }
 
-    /** Why a transaction cannot be committed under a number; empty if it can, or is committed already. */
+    /**
+     * Returns the reason why a transaction cannot be committed with the given preparation, or an empty string if it is
+     * committable or already committed.
+     */
     private static String problem(StreamName stream, UUID id, Preparation wanted, Context c) {
         return switch (Transactions.stateOf(stream, id, c)) {
             case COMMITTING, COMMITTED -> "";
             case ABORTING, ABORTED -> id + " was aborted";
-            case UNKNOWN -> id + " is not known, or was forgotten after its end";
+            case UNKNOWN -> id + " is unknown or its outcome has expired";
             case OPEN -> {
                 TransactionRow row = Transactions.find(stream, id, c);
                 Preparation preparation = row == null ? null : row.preparation();
                 if (preparation == null) {
                     yield id + " is not prepared";
                 }
-                yield preparation.equals(wanted) ? "" : id + " is prepared for " + preparation + ", not for " + wanted;
+                yield preparation.equals(wanted) ? "" : id + " is prepared for " + preparation + ", expected " + wanted;
             }
         };
     }
@@ -180,7 +191,7 @@ final class PreparedTransactions {
         }
     }
 
-    /** Forgets owners who have not committed for long, and if there are too many, some who have not for longest. */
+    /** Evicts long-inactive owners or, if the owner limit is exceeded, the least recently active ones. */
     private static void forgetOwners(StreamData stream, Context c) {
         long before = stream.numbers.size() > MAX_OWNERS ? Long.MAX_VALUE : c.now() - OWNER_MILLIS;
         stream.numbers.values().stream()
@@ -194,7 +205,7 @@ final class PreparedTransactions {
     void abort(StreamCommand.AbortTransactions command, ReplyTo<? super StreamReply> replyTo, Context c) {
         StreamData stream = c.state().stream(command.stream());
         if (stream == null) {
-            c.fail(replyTo, Code.NOT_FOUND, "there is no stream " + command.stream());
+            c.fail(replyTo, Code.NOT_FOUND, "stream " + command.stream() + " does not exist");
             return;
         }
         List<UUID> prepared = List.copyOf(stream.prepared.getOrDefault(command.owner(), Set.of()));
@@ -208,15 +219,18 @@ final class PreparedTransactions {
         c.reply(replyTo, new TransactionsAborted(prepared.size() - now.size()));
     }
 
-    /** Why a stream must not be sealed unless that is forced: its prepared transactions. Empty if it has none. */
+    /**
+     * Returns an error message listing the prepared transactions that block a non-forced seal, or an empty string if
+     * there are none.
+     */
     static String obstacle(StreamData stream) {
         if (stream.preparedTransactions() == 0) {
             return "";
         }
         List<String> names = new ArrayList<>();
         stream.prepared.forEach(
-                (owner, ids) -> ids.stream().limit(MAX_NAMED).forEach(id -> names.add(id + " of the owner " + owner)));
-        return "the stream " + stream.name() + " has prepared transactions, whose events would be lost: " + named(names)
+                (owner, ids) -> ids.stream().limit(MAX_NAMED).forEach(id -> names.add(id + " (owner " + owner + ")")));
+        return "stream " + stream.name() + " has prepared transactions whose events would be lost: " + named(names)
                 + "; commit or abort them first";
     }
 

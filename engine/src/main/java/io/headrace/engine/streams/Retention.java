@@ -20,30 +20,30 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * Truncates streams by their retention policies. Once a period it looks at each stream that has one: asks its segments
- * for their lengths, keeps that as a sample, and truncates at an older sample or at what all subscribers are done with.
- * If a stream is busy then, its truncation waits for a turn. Only the truncation is durable work: a sample that is lost
- * with its owner is taken again in the next period.
+ * Enforces retention policies. Once per period, fetches the segment lengths of each stream with a policy, stores them
+ * as a sample, and truncates at an older sample or at the position that all subscribers have reached. Truncation is
+ * postponed while the stream is busy. Only truncation is durable work: sampling that is interrupted by a failover is
+ * repeated in the next period.
  */
 final class Retention implements Workflow {
-    /** Most streams that one turn begins to sample. */
+    /** Maximum number of streams for which one turn starts sampling. */
     private static final int STREAMS_PER_TURN = 16;
 
-    /** Most streams that wait for the lengths of their segments at a time. */
+    /** Maximum number of streams sampled concurrently. */
     private static final int MAX_RUNNING = 32;
 
-    /** Most samples of one stream. Beyond that they are thinned out, so more of the stream is kept. */
+    /** Maximum number of samples per stream. Excess samples are thinned out, which retains more data. */
     static final int MAX_SAMPLES = 500;
 
-    /** The same when the quota allows nothing new: samples grow without any action of clients. */
+    /** The sample limit once the quota blocks creation. Needed because samples accumulate without client requests. */
     static final int FEW_SAMPLES = 50;
 
-    /** Most segments in all samples of one stream. Beyond that they are thinned out, too. */
+    /** Maximum number of segment entries across a stream's samples. Exceeding it also thins out the samples. */
     private static final int MAX_ENTRIES = 100_000;
 
     private final DueStreams dueStreams;
 
-    /** Streams that are due for truncation but busy, with their ends as last sampled. */
+    /** Busy streams that are due for truncation, with their last sampled tails. */
     private final Map<StreamName, Tail> waiting = new HashMap<>();
 
     private int running;
@@ -67,7 +67,7 @@ final class Retention implements Workflow {
         }
     }
 
-    /** The policy also holds for a sealed stream, until nothing is left of it that is to be deleted. */
+    /** Returns whether retention may run on the stream. The policy also applies to sealed streams. */
     private static boolean hasRetention(StreamData stream) {
         return stream.isOwn() && (stream.isOpen() || stream.isSealed());
     }
@@ -99,7 +99,8 @@ final class Retention implements Workflow {
     }
 
     /**
-     * Begins the truncation that waited for a stream, if that has no other work. Drops it if the stream is being sealed.
+     * Starts a postponed truncation if the stream has no other work. Discards the truncation if the stream is being
+     * sealed.
      */
     void proceed(StreamName name, Context c) {
         StreamData stream = c.state().stream(name);
@@ -116,7 +117,7 @@ final class Retention implements Workflow {
         }
     }
 
-    /** Forgets the samples that the head has reached: nothing can be truncated there any more. */
+    /** Removes samples at or before the head, which are no longer truncation candidates. */
     private static void forget(StreamData stream, Context c) {
         StreamCut head = stream.head();
         while (!stream.samples.isEmpty()) {
@@ -132,10 +133,10 @@ final class Retention implements Workflow {
         c.remove(new SampleRow(sample.name(), sample.atMillis(), StreamCut.UNBOUNDED, 0));
     }
 
-    /** Stores the current end of the stream as a sample, unless it has not moved since the last one. */
+    /** Stores the stream's tail as a sample, unless it is unchanged since the last sample. */
     private static Tail sample(StreamData stream, StreamCut end, Context c) {
         var last = stream.samples.lastEntry();
-        // Samples are ordered by time as they are by position, also when the clock was set back.
+        // Keep the time order consistent with the position order, even if the clock was set back.
         long at = last == null ? c.now() : Math.max(c.now(), last.getKey() + 1);
         StreamCut known = last == null ? stream.head() : last.getValue().cut();
         long size = sizeBefore(stream, end);
@@ -159,7 +160,7 @@ final class Retention implements Workflow {
         }
     }
 
-    /** The sample whose neighbours are nearest to each other in time; there are at least three. */
+    /** Returns the sample whose removal leaves the smallest time gap. Requires at least three samples. */
     private static SampleRow dispensable(Collection<SampleRow> samples) {
         List<SampleRow> all = List.copyOf(samples);
         int best = 1;
@@ -171,7 +172,7 @@ final class Retention implements Workflow {
         return all.get(best);
     }
 
-    /** Time between the two neighbours of a sample. */
+    /** Returns the time between a sample's two neighbours. */
     private static long gap(List<SampleRow> samples, int index) {
         return samples.get(index + 1).atMillis() - samples.get(index - 1).atMillis();
     }
@@ -183,7 +184,7 @@ final class Retention implements Workflow {
                 policy,
                 stream.samples.values(),
                 tail,
-                // What is deleted already does not count against the maximum.
+                // Truncated data does not count towards the maximum.
                 needed == null
                         ? null
                         : new Needed(needed, Math.max(sizeBefore(stream, needed), stream.sizeBeforeHead())));
@@ -192,7 +193,7 @@ final class Retention implements Workflow {
         }
     }
 
-    /** Bytes before a cut, from the beginning of the stream. */
+    /** Returns the number of bytes from the start of the stream to a cut. */
     private static long sizeBefore(StreamData stream, StreamCut cut) {
         StreamCut head = stream.head();
         if (StreamCuts.compare(stream.graph, cut, head) == Order.EQUAL_OR_AFTER) {

@@ -13,21 +13,24 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses where to truncate a stream: at one of its past samples, or at the position that all subscribers have reached.
- * A pure function.
+ * Selects the truncation point for a stream: either a sample or the position that all subscribers have reached. A pure
+ * function.
  *
- * <p>The <em>value</em> of a position is how much would be kept by truncating there: the bytes after it, or its age.
+ * <p>The <em>value</em> of a position is the amount retained by truncating there: the bytes after it, or its age.
  */
 final class RetentionChoice {
 
     /**
-     * A position and the bytes before it, from the beginning of the stream.
+     * The stream's tail, as the number of bytes from the start of the stream.
      *
-     * @param atMillis when the stream ended there
+     * @param atMillis the time at which the tail was sampled
      */
     record Tail(long atMillis, long size) {}
 
-    /** The lowest position that a subscriber still needs, and the bytes before it or before a later head, from the beginning of the stream. */
+    /**
+     * The lowest subscriber position, and the number of bytes from the start of the stream to that position or to the
+     * head, whichever is later.
+     */
     record Needed(StreamCut cut, long size) {}
 
     private final EpochGraph graph;
@@ -43,12 +46,13 @@ final class RetentionChoice {
     }
 
     /**
-     * The cut to truncate at; null if nothing may go. It may lie before the head: then there is nothing to truncate
-     * either.
+     * Returns the cut to truncate at, or null if all data must be retained. The cut may precede the head, in which case
+     * there is nothing to truncate.
      *
-     * @param samples oldest first; their positions never go back
-     * @param tail where the stream ends now
-     * @param needed null without subscribers: then the upper limit of the policy does not apply
+     * @param samples the samples, oldest first, with non-decreasing positions
+     * @param tail the current tail of the stream
+     * @param needed the lowest subscriber position, or null if there are no subscribers, in which case the policy's
+     *     maximum does not apply
      */
     static @Nullable StreamCut cut(
             EpochGraph graph,
@@ -66,7 +70,7 @@ final class RetentionChoice {
                 : choice.byTime(least, needed.cut());
     }
 
-    /** @param least index of the latest sample that still keeps the policy's minimum; -1 if there is none */
+    /** @param least the index of the latest sample that retains the policy's minimum, or -1 if none does */
     private @Nullable StreamCut bySize(int least, Needed needed) {
         long kept = tail.size() - needed.size();
         if (kept < policy.min()) {
@@ -89,11 +93,11 @@ final class RetentionChoice {
             return needed;
         }
         StreamCut limit = samples.get(overdue).cut();
-        // Pravega goes on to the next sample, whose events may be much younger than the maximum.
+        // Pravega truncates at the next sample instead, which can delete events well below the maximum age.
         return StreamCuts.compare(graph, needed, limit) == Order.EQUAL_OR_AFTER ? needed : limit;
     }
 
-    /** The latest sample, up to index {@code latest}, that is not after the cut for any routing key. */
+    /** Returns the latest sample, up to index {@code latest}, that is at or before the cut for every routing key. */
     private @Nullable StreamCut notAfter(int latest, StreamCut cut) {
         if (latest >= 0 && liesNowhereAfter(latest, cut)) {
             return cutOf(latest);
@@ -115,7 +119,7 @@ final class RetentionChoice {
         return StreamCuts.compare(graph, cut, samples.get(sample).cut()) == Order.EQUAL_OR_AFTER;
     }
 
-    /** Index of the oldest sample that is within the limits of the policy; {@code least} if there is none. */
+    /** Returns the index of the oldest sample within the policy's limits, falling back to {@code least}. */
     private int most(int least) {
         for (int i = 0; i < samples.size(); i++) {
             if (value(i) <= policy.max()) {
@@ -125,7 +129,7 @@ final class RetentionChoice {
         return least;
     }
 
-    /** Index of the latest sample whose value is wanted; -1 if there is none. */
+    /** Returns the index of the latest sample whose value matches the predicate, or -1 if none does. */
     private int last(LongPredicate isWanted) {
         int i = samples.size() - 1;
         while (i >= 0 && !isWanted.test(value(i))) {

@@ -8,22 +8,22 @@ import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers where the segment numbers of deleted streams, or tables, ended, so that no segment name is ever used again.
- * The names deleted last each have their number. All older names are forgotten and share one, the highest of theirs.
+ * Tracks the next segment number of deleted streams or tables, so that segment names are never reused. Recently deleted
+ * names have their own entries. Older names are evicted and share the highest evicted number.
  */
 final class RetiredNumbers {
-    /** Most names that are remembered: some 20 MB of heap. */
+    /** Maximum number of tracked names, about 20 MB of heap. */
     static final int MAX_NAMES = 100_000;
 
-    /** Stands for all forgotten names. No stream or table has this name. */
+    /** Sentinel for all evicted names. Not a valid stream or table name. */
     static final StreamName FORGOTTEN = new StreamName("", "");
 
-    /** The next number for each name, in the order in which the names were deleted. */
+    /** The next segment number for each name, in deletion order. */
     private final Map<StreamName, Integer> next = new LinkedHashMap<>();
 
     private int nextOfForgotten;
 
-    /** First segment number for a stream or table that is created now under a name. */
+    /** Returns the first segment number for a new stream or table with the given name. */
     int next(StreamName name) {
         return next.getOrDefault(name, nextOfForgotten);
     }
@@ -37,7 +37,7 @@ final class RetiredNumbers {
         }
     }
 
-    /** The name to forget, which is the one deleted first, if there are too many; else null. */
+    /** Returns the oldest name if the limit is exceeded, otherwise null. */
     @Nullable
     StreamName surplus() {
         return next.size() > MAX_NAMES ? next.keySet().iterator().next() : null;
@@ -50,7 +50,7 @@ final class RetiredNumbers {
         }
     }
 
-    /** Visits all entries in an order in which they can be put. */
+    /** Visits all entries in an order suitable for restoring them with {@link #put}. */
     void forEach(ObjIntConsumer<StreamName> consumer) {
         if (nextOfForgotten > 0) {
             consumer.accept(FORGOTTEN, nextOfForgotten);

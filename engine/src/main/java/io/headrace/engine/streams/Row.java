@@ -19,16 +19,16 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A unit of durable state. The log holds the new value of each row that changed; rows are small, so that a change of a
- * stream with a long history or many transactions stays cheap.
+ * A unit of durable state. The log stores the new value of each changed row. Rows are small, so updates stay cheap even
+ * for streams with a long history or many transactions.
  */
 sealed interface Row {
 
     /**
      * A scope.
      *
-     * @param id differs from that of a former scope of the same name
-     * @param removing it is being removed with all its content
+     * @param id distinguishes this scope from earlier scopes with the same name
+     * @param removing whether a recursive deletion is in progress
      */
     @TypeId(1)
     record ScopeRow(String scope, UUID id, long createdMillis, boolean removing) implements Row {}
@@ -50,7 +50,7 @@ sealed interface Row {
         }
     }
 
-    /** The states of a stream's life. Constants are stored by ordinal: never reorder them. */
+    /** Stream lifecycle states. Persisted by ordinal; do not reorder. */
     enum StreamState {
         CREATING,
         ACTIVE,
@@ -58,7 +58,7 @@ sealed interface Row {
         SCALING,
         TRUNCATING,
         COMMITTING_TXN,
-        /** Waits until all transactions are committed or aborted, then seals its segments. */
+        /** Waiting for all transactions to commit or abort before the segments are sealed. */
         SEALING,
         SEALED
     }
@@ -66,39 +66,39 @@ sealed interface Row {
     @TypeId(3)
     record ConfigurationRow(StreamName name, StreamConfiguration configuration) implements Row {}
 
-    /** Logged before the epoch becomes the current one. */
+    /** An epoch, logged before it becomes current. */
     @TypeId(4)
     record EpochRow(StreamName name, Epoch epoch) implements Row {}
 
-    /** Final lengths of the segments that ended with an epoch. */
+    /** The final lengths of the segments sealed by the transition to an epoch. */
     @TypeId(5)
     record SealedSizesRow(StreamName name, int epoch, SortedMap<Long, Long> sizes) implements Row {}
 
     /**
-     * Where a truncated stream begins.
+     * The head of a truncated stream.
      *
-     * @param sizeBefore bytes from the beginning up to the cut
+     * @param sizeBefore the number of bytes from the start of the stream to the cut
      */
     @TypeId(6)
     record TruncationRow(StreamName name, StreamCut cut, long sizeBefore) implements Row {}
 
-    /** Outlives a stream, so that no segment name is ever used again; see {@link RetiredNumbers}. */
+    /** Outlives its stream so that segment names are never reused; see {@link RetiredNumbers}. */
     @TypeId(7)
     record RetiredRow(StreamName name, int nextNumber) implements Row {}
 
-    /** Unfinished work on a stream, reader group, table or scope. */
+    /** Work in progress on a stream, reader group, table or scope. */
     @TypeId(8)
     record WorkRow(Work.Subject subject, Work work) implements Row {}
 
     /**
-     * An open transaction, or one that is being committed or aborted.
+     * An open, committing or aborting transaction.
      *
-     * @param epoch reference epoch that was current when it was created
-     * @param lastMillis time beyond which its lease cannot be extended
-     * @param order place in the order of commits of the stream; 0 if not committing
-     * @param writer for whom the commit notes the timestamp; empty if none
-     * @param timestamp {@link Long#MIN_VALUE} if none
-     * @param preparation null unless it is open and prepared
+     * @param epoch the reference epoch at creation time
+     * @param lastMillis the time beyond which the lease cannot be extended
+     * @param order the position in the stream's commit order, or 0 if not committing
+     * @param writer the writer for which the commit records the timestamp, or empty if none
+     * @param timestamp the writer's timestamp, or {@link Long#MIN_VALUE} if none
+     * @param preparation null unless the transaction is open and prepared
      */
     @TypeId(9)
     record TransactionRow(
@@ -145,10 +145,10 @@ sealed interface Row {
     }
 
     /**
-     * The numbers under which an owner has committed prepared transactions.
+     * The commit numbers that an owner has used for prepared transactions.
      *
      * @param numbers see {@link CommittedNumbers}
-     * @param atMillis time of the latest commit
+     * @param atMillis the time of the latest commit
      */
     @TypeId(24)
     record NumbersRow(StreamName name, String owner, SortedMap<Long, Long> numbers, long atMillis) implements Row {}
@@ -156,7 +156,7 @@ sealed interface Row {
     @TypeId(10)
     record CompletedRow(StreamName name, UUID id, boolean committed, long atMillis) implements Row {}
 
-    /** Number of the next transaction of this partition. */
+    /** The partition's next transaction number. */
     @TypeId(11)
     record CounterRow(long next) implements Row {}
 
@@ -164,7 +164,7 @@ sealed interface Row {
     record GroupRow(String scope, String group, GroupState state, ReaderGroupConfiguration configuration)
             implements Row {}
 
-    /** Constants are stored by ordinal: never reorder them. */
+    /** Reader group lifecycle states. Persisted by ordinal; do not reorder. */
     enum GroupState {
         CREATING,
         ACTIVE,
@@ -173,11 +173,11 @@ sealed interface Row {
     }
 
     /**
-     * A reader group whose position retention takes into account when it truncates a stream.
+     * A reader group whose position limits truncation by retention.
      *
      * @param subscriber {@code scope/group}
-     * @param cut where the group begins to read, until it has reported a position; unbounded if the subscription is
-     *     older than the stream
+     * @param cut the last reported position, initially the group's start position; unbounded if the subscription
+     *     predates the stream
      */
     @TypeId(13)
     record SubscriberRow(StreamName name, String subscriber, UUID groupId, long generation, StreamCut cut)
@@ -188,16 +188,16 @@ sealed interface Row {
     }
 
     /**
-     * Where a stream ended at some time, so that retention can truncate it there later.
+     * A past tail position of a stream, at which retention can truncate later.
      *
-     * @param size bytes from the beginning up to the cut
+     * @param size the number of bytes from the start of the stream to the cut
      */
     @TypeId(14)
     record SampleRow(StreamName name, long atMillis, StreamCut cut, long size) implements Row {}
 
     /**
-     * Marks a segment as cold up to a time: it has so little load that it may be merged. {@link Long#MAX_VALUE} is for
-     * ever.
+     * Marks a segment as cold, and thus eligible for merging, until the given time. {@link Long#MAX_VALUE} means no
+     * expiry.
      */
     @TypeId(15)
     record ColdRow(StreamName name, long segmentId, long untilMillis) implements Row {
@@ -209,27 +209,27 @@ sealed interface Row {
     }
 
     /**
-     * A decision of automatic scaling that had an effect. A stream keeps the newest {@link StreamData#MAX_VERDICTS}.
+     * An auto-scaling decision that took effect. A stream retains the latest {@link StreamData#MAX_VERDICTS}.
      *
-     * @param number consecutive for the life of the stream
+     * @param number the sequence number within the stream
      */
     @TypeId(20)
     record VerdictRow(StreamName name, long number, Verdict verdict) implements Row {}
 
-    /** The latest time and position that a writer has noted. */
+    /** The latest timestamp and position reported by a writer. */
     @TypeId(16)
     record WriterRow(StreamName name, String writer, long timestamp, StreamCut position, boolean alive)
             implements Row {}
 
     /**
-     * How far the watermarks of a stream have come. While one is being emitted, {@code next} holds it. It is first
-     * appended to the mark stream; then {@code written} is true, and {@code last} becomes that stream's revision mark.
-     * Between emissions {@code next} is null.
+     * The watermark emission state of a stream. {@code next} holds the watermark being emitted and is null between
+     * emissions. Once it is appended to the mark stream, {@code written} is set and {@code last} becomes the revision
+     * mark.
      *
-     * @param segmentId the segment of the mark stream
-     * @param last the newest watermark whose emission is complete; null before the first
-     * @param attribute the revision mark of the mark stream before this emission
-     * @param startOffset where the segment began before this emission
+     * @param segmentId the mark stream's segment
+     * @param last the latest fully emitted watermark, or null if none
+     * @param attribute the mark stream's revision mark before this emission
+     * @param startOffset the segment's start offset before this emission
      * @param milestones see {@link Milestones}
      */
     @TypeId(19)
@@ -254,9 +254,9 @@ sealed interface Row {
     }
 
     /**
-     * A watermark and its place in the mark stream.
+     * A watermark and its position in the mark stream.
      *
-     * @param offset -1 if it is in a former segment of the mark stream
+     * @param offset -1 if the watermark is in a previous segment of the mark stream
      */
     record Emitted(Watermark watermark, long offset) {}
 
@@ -264,26 +264,28 @@ sealed interface Row {
     record TableRow(String scope, String table, TableState state, int firstNumber, TableConfiguration configuration)
             implements Row {}
 
-    /** Constants are stored by ordinal: never reorder them. */
+    /** Table lifecycle states. Persisted by ordinal; do not reorder. */
     enum TableState {
         CREATING,
         ACTIVE,
         DELETING
     }
 
-    /** As {@link RetiredRow}, for tables. */
+    /** The equivalent of {@link RetiredRow} for tables. */
     @TypeId(18)
     record RetiredTableRow(String scope, String table, int nextNumber) implements Row {}
 
-    /** The stream is mirrored. Removed when it is released. */
+    /** Marks a stream as mirrored. Removed when the stream is released. */
     @TypeId(23)
     record MirrorRow(StreamName name, UUID mirror) implements Row {}
 
-    /** Number of the newest owner of this partition, from 1. */
+    /** The partition's latest owner number, starting at 1. */
     @TypeId(21)
     record OwnerRow(long number) implements Row {}
 
-    /** How far the calls of a {@code streams} partition to a slot have come; see {@link io.headrace.engine.calls.CallOrder}. */
+    /**
+     * The progress of a {@code streams} partition's calls to one slot; see {@link io.headrace.engine.calls.CallOrder}.
+     */
     @TypeId(22)
     record CallerRow(int slot, int caller, long owner, Progress progress) implements Row {}
 }

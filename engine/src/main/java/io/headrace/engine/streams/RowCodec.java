@@ -7,11 +7,11 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 
 /**
- * The durable form of rows, in the log and in snapshots:
+ * Serializes rows for the log and for snapshots:
  *
  * <pre>
- * record   type = 1: the row has a new value; 2: the row is removed (the fields beside its key are of no meaning)
- * body     u8 type of row | the row, as {@link RecordCodec} describes
+ * record   type = 1: put; 2: remove (only the key fields are significant)
+ * body     u8 row type | row, encoded by {@link RecordCodec}
  * </pre>
  */
 final class RowCodec {
@@ -22,7 +22,7 @@ final class RowCodec {
 
     private RowCodec() {}
 
-    /** A row on its way into the log. */
+    /** Encodes a row as a log record. */
     static LogRecord record(int type, Row row) {
         ByteBuf body = Unpooled.buffer();
         write(body, row);

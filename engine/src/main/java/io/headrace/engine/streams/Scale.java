@@ -26,19 +26,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces segments of a stream by others. The order is what matters: the new segments exist before anybody hears of
- * them, and the successors are known before the old segments are sealed, for a writer takes a sealed segment without
- * successors for a sealed stream.
+ * Replaces segments of a stream. The step order is critical: new segments must exist before clients can see them, and
+ * successors must be published before the old segments are sealed, because writers interpret a sealed segment without
+ * successors as a sealed stream.
  */
 final class Scale implements Workflow {
 
-    /** What is to be done next. Constants are stored by ordinal: never reorder them. */
+    /** The next step to run. Persisted by ordinal; do not reorder. */
     enum Step {
-        /** Create the new segments at the store; then the next epoch is logged. */
+        /** Creates the new segments, then logs the next epoch. */
         CREATE,
-        /** Seal the old segments at the store. */
+        /** Seals the old segments. */
         SEAL,
-        /** Ask for the final lengths of the old segments; then the next epoch becomes the current one. */
+        /** Fetches the final lengths of the old segments, then activates the next epoch. */
         MEASURE
     }
 
@@ -88,8 +88,8 @@ final class Scale implements Workflow {
     }
 
     /**
-     * The scaling that replaced these segments; null if one of them is current, or if a commit replaced them by rolling
-     * the stream.
+     * Returns the transition that replaced these segments, or null if one is still current or a rolling commit replaced
+     * them.
      */
     private static @Nullable Transition past(EpochGraph graph, Set<Long> sealed) {
         int epoch = sealed.stream().mapToInt(graph::sealedIn).max().orElse(Integer.MAX_VALUE);
@@ -107,7 +107,7 @@ final class Scale implements Workflow {
         return new Transition(epoch - 1, ended, created);
     }
 
-    /** Begins to scale a stream that is not busy; null if it cannot be done. */
+    /** Starts scaling a stream that is not busy. Returns null if the request is invalid. */
     static @Nullable Transition begin(StreamData stream, Set<Long> sealed, List<SegmentRange> ranges, Context c) {
         int min = stream.configuration.scaling().minSegments();
         if (Transition.validate(stream.current(), sealed, ranges, min) != Transition.Fault.NONE) {
@@ -138,7 +138,7 @@ final class Scale implements Workflow {
         return new ScaleStarted(status, List.of(), 0);
     }
 
-    /** The calls of a step of any work that replaces segments. */
+    /** Returns the calls for a step. Shared by all workflows that replace segments. */
     static List<Call> calls(StreamData stream, Step step, Transition transition, StreamConfiguration configuration) {
         return switch (step) {
             case CREATE -> Calls.createAll(stream, transition.created(), configuration);
@@ -148,9 +148,9 @@ final class Scale implements Workflow {
     }
 
     /**
-     * Logs the outcome of a step, and returns the next one; null after the last.
+     * Logs the result of a step and returns the next step, or null after the last one.
      *
-     * @param createdMillis when the next epoch begins
+     * @param createdMillis the creation time of the next epoch
      */
     static @Nullable Step completed(
             StreamData stream, Step step, Transition transition, long createdMillis, Answers answers, Context c) {
@@ -173,7 +173,7 @@ final class Scale implements Workflow {
         return null;
     }
 
-    /** Removes the cold markers of segments that have ended. */
+    /** Removes the cold markers of sealed segments. */
     static void forgetCold(StreamData stream, List<Long> segmentIds, Context c) {
         for (long id : segmentIds) {
             ColdRow cold = stream.cold.get(id);

@@ -21,16 +21,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how load changes the number of segments. {@link #decide} is a pure function, so it serves both to act and to
- * explain what would be done.
+ * Derives scaling decisions from segment load. {@link #decide} is a pure function, so it is used both to scale and to
+ * preview decisions.
  */
 final class ScaleRule {
 
     /**
-     * What a decision depends on in a stream.
+     * The stream state that a decision depends on.
      *
-     * @param epoch the current one
-     * @param cold markers by segment id
+     * @param epoch the current epoch
+     * @param cold the cold markers by segment ID
      */
     record View(Epoch epoch, ScalingPolicy policy, Map<Long, ColdRow> cold) {
         static View of(StreamData stream) {
@@ -46,7 +46,7 @@ final class ScaleRule {
     private ScaleRule() {}
 
     /**
-     * Decides what to do about the load of a segment. A split or merge that it returns is valid for the current epoch.
+     * Returns the scaling decision for a segment's load. Any returned split or merge is valid for the current epoch.
      */
     static Decision decide(View stream, long segmentId, Load load, ScaleLimits limits, long now) {
         ScalingPolicy policy = stream.policy();
@@ -103,8 +103,8 @@ final class ScaleRule {
     }
 
     /**
-     * Parts that a segment is split into: its highest rate divided by the target, at least 2 and within what the policy
-     * allows.
+     * Returns the number of parts for a split: the highest rate divided by the target, at least 2 and capped by the
+     * scale factor.
      */
     private static int parts(Load load, ScalingPolicy policy) {
         double highest = Math.max(load.shortRate(), Math.max(load.mediumRate(), load.longRate()));
@@ -135,7 +135,8 @@ final class ScaleRule {
     }
 
     /**
-     * Marks a segment as cold, unless it is marked already. This is possible while the stream is busy, unlike a merge.
+     * Returns a decision to mark a segment as cold, unless it is already marked. Unlike a merge, this is allowed while
+     * the stream is busy.
      */
     static Decision mark(View stream, long segmentId, Load load, ScaleLimits limits, long now) {
         ColdRow marker = stream.cold().get(segmentId);
@@ -148,7 +149,7 @@ final class ScaleRule {
                 : new Cold(segmentId, Math.min(now, load.atMillis()) + limits.coldMillis(), Reason.LOW);
     }
 
-    /** The segment itself and its cold neighbours, only the left one if {@code most} does not allow both. */
+    /** Returns the segment and its cold neighbours, preferring the left one if {@code most} does not allow both. */
     private static List<Long> coldAround(View stream, SegmentRange segment, int most, long now) {
         List<SegmentRange> segments = stream.epoch().segments();
         int place = segments.indexOf(segment);
@@ -163,13 +164,13 @@ final class ScaleRule {
         return ids;
     }
 
-    /** The parts of a segment that is split, as ranges without ids. */
+    /** Returns the key ranges that result from a split, without IDs. */
     static List<SegmentRange> ranges(Epoch epoch, Split split) {
         SegmentRange segment = epoch.find(split.segmentId());
         return segment == null ? List.of() : Transition.split(segment, split.parts());
     }
 
-    /** The one range that takes the place of merged ones. */
+    /** Returns the single key range that results from a merge. */
     static List<SegmentRange> ranges(Epoch epoch, Merge merge) {
         List<SegmentRange> merged = epoch.segments().stream()
                 .filter(segment -> merge.segmentIds().contains(segment.id()))

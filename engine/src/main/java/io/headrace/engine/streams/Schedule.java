@@ -7,27 +7,27 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams that are due once a period, spread evenly over it. Each has a place on a clock face that follows from its
- * name, so all owners of the partition agree on it.
+ * Spreads streams evenly over a period. Each stream has a position on a ring that is derived from its name, so all
+ * partition owners compute the same schedule.
  */
 final class Schedule {
-    /** Places on the clock face. */
+    /** Number of positions on the ring. */
     static final long FACE = 1L << 32;
 
     /**
-     * Where a stream stands.
+     * A stream's position on the ring.
      *
      * @param at 0 to {@link #FACE} - 1
      */
     record Place(long at, StreamName stream) implements Comparable<Place> {
 
         static Place of(StreamName stream) {
-            // Names that differ little have hashes that differ little; the factor sets them far apart.
+            // Similar names have similar hash codes; the multiplier spreads them out.
             int hash = (31 * stream.scope().hashCode() + stream.stream().hashCode()) * 0x9E3779B9;
             return new Place(Integer.toUnsignedLong(hash), stream);
         }
 
-        /** Before any stream that stands there. */
+        /** Returns a key that sorts before every stream at the given offset. */
         static Place before(long at) {
             return new Place(at, new StreamName("", ""));
         }
@@ -49,7 +49,7 @@ final class Schedule {
         }
     }
 
-    /** The next stream on the face; null if there is none before its end. */
+    /** Returns the next stream on the ring, or null at the end of the round. */
     @Nullable
     Place after(Place place) {
         return places.higher(place);

@@ -21,9 +21,9 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/** Creates, deletes and lists scopes, and removes a scope with all its content. */
+/** Creates, lists and deletes scopes, including recursive deletion. */
 final class Scopes implements Workflow {
-    /** Most reader groups, streams or tables that are removed at a time. */
+    /** Maximum number of reader groups, streams or tables deleted per step. */
     private static final int REMOVALS_PER_STEP = 64;
 
     /** Creates the system scope if it belongs to this partition and is missing. */
@@ -126,7 +126,7 @@ final class Scopes implements Workflow {
         return new NamePage(ListStatus.SCOPE_NOT_FOUND, List.of(), "");
     }
 
-    /** The names after a token, which is the last name of the page before. */
+    /** Returns the page after {@code token}, which is the last name on the previous page. */
     static NamePage page(NavigableSet<String> names, String token, int limit) {
         int size = Math.max(1, Math.min(limit, StreamCommand.MAX_PAGE));
         NavigableSet<String> rest = token.isEmpty() ? names : names.tailSet(token, false);
@@ -135,8 +135,8 @@ final class Scopes implements Workflow {
     }
 
     /**
-     * Calls that remove the next round of what is left, in this order: reader groups, streams that have mark streams,
-     * other streams, tables.
+     * Returns the calls that delete the next set of resources, in this order: reader groups, streams that have mark
+     * streams, other streams, tables.
      */
     @Override
     public List<Call> calls(Subject subject, Context c) {

@@ -21,17 +21,23 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The segments that the streams and tables of a partition refer to. The partition must not serve while this view is used. */
+/**
+ * A view of the segments referenced by a partition's streams and tables. The partition must be offline while the view
+ * is in use.
+ */
 public final class SegmentInventory {
-    /** Clients report their positions unchecked. One this far beyond any measured length is ignored. */
+    /**
+     * Client-reported positions are not validated, so positions more than this far beyond a measured length are
+     * ignored.
+     */
     private static final long MAX_UNVERIFIED_BYTES = 1L << 40;
 
     private final State state;
 
-    /** Names of all segments of tables and open transactions. */
+    /** The names of all table segments and open transaction segments. */
     private final Set<String> otherSegments = new HashSet<>();
 
-    /** Keyed by the name of the mark stream. */
+    /** Keyed by mark stream name. */
     private final Map<StreamName, Row.MarkRow> marks = new HashMap<>();
 
     SegmentInventory(State state) {
@@ -55,7 +61,7 @@ public final class SegmentInventory {
         }
     }
 
-    /** The number of streams that users have created. */
+    /** Returns the number of user-created streams. */
     public long userStreams() {
         return state.scopes.values().stream()
                 .flatMap(scope -> scope.streams.values().stream())
@@ -63,7 +69,7 @@ public final class SegmentInventory {
                 .count();
     }
 
-    /** All reader groups, as {@code scope/group}. */
+    /** Returns all reader groups as {@code scope/group}. */
     public List<String> readerGroups() {
         return state.scopes.values().stream()
                 .flatMap(scope -> scope.groups.values().stream())
@@ -71,7 +77,7 @@ public final class SegmentInventory {
                 .toList();
     }
 
-    /** Whether a segment in one of this partition's scopes belongs to a known stream, table or transaction. */
+    /** Returns whether a segment in one of this partition's scopes belongs to a known stream, table or transaction. */
     public boolean knows(String segment) {
         if (otherSegments.contains(segment) || SegmentName.isTransientSegment(segment)) {
             return true;
@@ -85,7 +91,7 @@ public final class SegmentInventory {
         return stream.graph.find(name.id()) != null || (ahead > 0 && ahead <= epochsInProgress(stream.work));
     }
 
-    /** Workflows create the segments of an epoch before they log the epoch. */
+    /** Returns the number of epochs being created. Workflows create an epoch's segments before logging the epoch. */
     private static int epochsInProgress(@Nullable Work work) {
         if (work instanceof Work.Commit commit) {
             return commit.step() == TransactionCommit.Step.MERGE ? 0 : 2;
@@ -142,7 +148,10 @@ public final class SegmentInventory {
         }
     }
 
-    /** Retention truncates at these offsets later, so they must remain event boundaries. */
+    /**
+     * Returns the highest known offset per segment. Retention may truncate at these offsets, so they must remain event
+     * boundaries.
+     */
     private Map<Long, Long> knownLengths(StreamData stream) {
         List<StreamCut> cuts = new ArrayList<>(List.of(stream.head()));
         stream.samples.values().forEach(sample -> cuts.add(sample.cut()));

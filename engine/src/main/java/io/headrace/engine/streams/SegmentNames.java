@@ -6,7 +6,7 @@ import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.streams.api.StreamName;
 import java.util.UUID;
 
-/** Names of the segments of streams, tables and transactions. */
+/** Builds the names of stream, table and transaction segments. */
 final class SegmentNames {
     private SegmentNames() {}
 
@@ -18,7 +18,7 @@ final class SegmentNames {
         return SegmentName.of(scope, Names.tableStream(table), segmentId).qualified();
     }
 
-    /** The segment that holds what a transaction of {@code epoch} writes to segment {@code number}. */
+    /** Returns the name of the transaction segment for parent segment {@code number} in {@code epoch}. */
     static String transactionSegment(StreamName stream, int number, int epoch, UUID transaction) {
         return SegmentName.transactionSegment(segment(stream, SegmentName.id(epoch, number)), transaction);
     }

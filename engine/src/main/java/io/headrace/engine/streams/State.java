@@ -39,7 +39,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** All durable state of a {@code streams} partition. {@link #put} and {@link #remove} are the only ways to change it. */
+/** The durable state of a {@code streams} partition. Modified only through {@link #put} and {@link #remove}. */
 final class State {
     final NavigableMap<String, ScopeData> scopes = new TreeMap<>();
     final Completed completed = new Completed();
@@ -55,7 +55,7 @@ final class State {
 
     private final TypeTable<Row, Place> places = new TypeTable<>(Row.class);
 
-    /** Keyed by stream name, whether or not the stream and its scope exist, then by subscriber. */
+    /** Keyed by stream name, then by subscriber. The stream and its scope need not exist. */
     private final Map<StreamName, SortedMap<String, SubscriberRow>> subscribers = new TreeMap<>();
 
     private final CallOrder calls = new CallOrder();
@@ -73,17 +73,17 @@ final class State {
         return scope == null ? null : scope.streams.get(name.stream());
     }
 
-    /** The subscriptions to a stream name, by subscriber. The stream need not exist. */
+    /** Returns the subscriptions to a stream name, keyed by subscriber. The stream need not exist. */
     SortedMap<String, SubscriberRow> subscribers(StreamName name) {
         return subscribers.getOrDefault(name, Collections.emptySortedMap());
     }
 
-    /** First segment number of a stream that is created now. */
+    /** Returns the first segment number for a new stream. */
     int firstNumber(StreamName name) {
         return retired.next(name);
     }
 
-    /** First segment number of a table that is created now. */
+    /** Returns the first segment number for a new table. */
     int firstTableNumber(String scope, String table) {
         return retiredTables.next(new StreamName(scope, table));
     }
@@ -92,17 +92,17 @@ final class State {
         return nextTransaction;
     }
 
-    /** Number of the present owner; 0 before the first has taken over. */
+    /** Returns the current owner number, or 0 if the partition has never had an owner. */
     long owner() {
         return owner;
     }
 
-    /** How far the workflows of other partitions have come with their calls to this one. */
+    /** Returns the progress of incoming workflow calls from other partitions. */
     CallOrder calls() {
         return calls;
     }
 
-    /** The unfinished work on a subject; null if there is none. */
+    /** Returns the work in progress on a subject, or null if none. */
     @Nullable
     Work work(Subject subject) {
         if (subject instanceof Subject.OfStream s) {
@@ -121,7 +121,7 @@ final class State {
         return null;
     }
 
-    /** Where rows of one type are kept. */
+    /** The put and remove operations for one row type. */
     private record Place(Consumer<Row> put, Consumer<Row> remove) {}
 
     State() {
@@ -194,10 +194,10 @@ final class State {
         places.put(type, new Place(row -> put.accept(type.cast(row)), row -> remove.accept(type.cast(row))));
     }
 
-    /** Adds a type of row that is replaced, or goes with its scope or stream, but is never removed by itself. */
+    /** Registers a row type that is only ever replaced, or removed together with its scope or stream. */
     private <R extends Row> void add(Class<R> type, Consumer<R> put) {
         add(type, put, row -> {
-            throw new IllegalStateException("a row of this type is never removed: " + row);
+            throw new IllegalStateException("row type does not support removal: " + row);
         });
     }
 
@@ -256,7 +256,8 @@ final class State {
             forEachRow(stream, size::subtract);
         }
         retained.set(row.name(), false);
-        // Their positions end with the stream. StreamEnd logs the subscriptions again, without positions.
+        // Subscriber positions are invalid once the stream is deleted. The deletion workflow logs the subscriptions
+        // again without positions.
         List.copyOf(subscribers(row.name()).values()).forEach(this::removeSubscriber);
     }
 
@@ -303,7 +304,7 @@ final class State {
         acceptWork(subject, work(subject), size::add);
     }
 
-    /** All rows, in an order in which they can be put. */
+    /** Visits all rows in an order suitable for restoring them with {@link #put}. */
     void forEachRow(Consumer<Row> consumer) {
         consumer.accept(new CounterRow(nextTransaction));
         if (owner > 0) {
@@ -363,7 +364,7 @@ final class State {
     private ScopeData scopeOf(String name) {
         ScopeData scope = scopes.get(name);
         if (scope == null) {
-            throw new IllegalStateException("a row belongs to the missing scope " + name);
+            throw new IllegalStateException("row refers to missing scope " + name);
         }
         return scope;
     }
@@ -371,7 +372,7 @@ final class State {
     private StreamData streamOf(StreamName name) {
         StreamData stream = stream(name);
         if (stream == null) {
-            throw new IllegalStateException("a row belongs to the missing stream " + name);
+            throw new IllegalStateException("row refers to missing stream " + name);
         }
         return stream;
     }

@@ -13,15 +13,15 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
 
-/** Estimates the heap that the rows of a partition take. Kinds of rows whose number is bounded do not count. */
+/** Estimates the heap usage of a partition's rows. Row types with a bounded count are excluded. */
 final class StateSize {
-    /** Bytes of heap per byte of the durable form. 4 to 8 were measured, and 2 where tags are very long. */
+    /** Heap bytes per serialized byte. Measured at 4 to 8, or 2 with very long tags. */
     private static final int PER_BYTE = 8;
 
-    /** Additional bytes for each tag, which is also in an index. */
+    /** Overhead in bytes for a tag's index entry. */
     private static final int PER_TAG = 150;
 
-    /** Additional bytes for a scope, which consists of maps. */
+    /** Overhead in bytes for a scope's maps. */
     private static final int PER_SCOPE = 250;
 
     private final ByteBuf written = Unpooled.buffer();
@@ -35,14 +35,14 @@ final class StateSize {
         bytes += of(row);
     }
 
-    /** @param row has been counted before; null if there was none */
+    /** @param row a previously added row, or null to do nothing */
     void subtract(@Nullable Row row) {
         if (row != null) {
             bytes -= of(row);
         }
     }
 
-    /** Heap that one row takes. */
+    /** Returns the estimated heap usage of a row in bytes. */
     long of(Row row) {
         if (isOfBoundedNumber(row)) {
             return 0;

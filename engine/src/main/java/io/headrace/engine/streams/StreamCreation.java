@@ -24,8 +24,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Creates a stream: logs it with its first epoch, then creates the segments and the mark stream beside it, which has no
- * mark stream of its own. A mirrored stream gets its mark stream from the mirror. A caller is answered when all of that is done.
+ * Creates a stream: logs the stream and its first epoch, then creates its segments and its mark stream. Mark streams do
+ * not have mark streams, and a mirrored stream receives its mark stream from the mirror. The reply is sent once all
+ * steps have completed.
  */
 final class StreamCreation implements Workflow {
 

@@ -31,9 +31,9 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** All rows of one stream, arranged for use. Changed by {@link State} only. */
+/** The rows of one stream and their indexes. Modified only by {@link State}. */
 final class StreamData {
-    /** Decisions of automatic scaling that are kept. */
+    /** Maximum number of retained auto-scaling decisions. */
     static final int MAX_VERDICTS = 16;
 
     StreamRow row;
@@ -49,16 +49,16 @@ final class StreamData {
     Work work;
 
     final Map<UUID, TransactionRow> transactions = new LinkedHashMap<>();
-    /** Transactions that are being committed, by epoch, then order. */
+    /** Committing transactions by epoch, then by commit order. */
     final NavigableMap<Integer, NavigableMap<Long, UUID>> committing = new TreeMap<>();
 
     /** Prepared transactions by owner. */
     final SortedMap<String, Set<UUID>> prepared = new TreeMap<>();
 
-    /** By owner. */
+    /** Commit numbers by owner. */
     final SortedMap<String, NumbersRow> numbers = new TreeMap<>();
 
-    /** Number of transactions in the state OPEN, by epoch. */
+    /** Number of OPEN transactions per epoch. */
     private final Map<Integer, Integer> open = new HashMap<>();
 
     private int preparedCount;
@@ -71,7 +71,7 @@ final class StreamData {
     @Nullable
     MarkRow mark;
 
-    /** The mirror whose writers alone it takes, if the stream is mirrored and has not been released. */
+    /** The mirror with exclusive write access, or null if the stream is not mirrored or has been released. */
     @Nullable
     UUID mirror;
 
@@ -91,7 +91,7 @@ final class StreamData {
         return row.state() == StreamState.SEALED;
     }
 
-    /** Whether the stream can be written to: it is not being created, not being sealed and not sealed. */
+    /** Returns whether the stream is writable, that is, not CREATING, SEALING or SEALED. */
     boolean isOpen() {
         return switch (row.state()) {
             case CREATING, SEALING, SEALED -> false;
@@ -99,12 +99,12 @@ final class StreamData {
         };
     }
 
-    /** Whether it follows its own policies: only what happens at the source changes a mirrored stream. */
+    /** Returns whether the stream's own policies apply. A mirrored stream changes only when its source does. */
     boolean isOwn() {
         return mirror == null;
     }
 
-    /** Whether a change must wait. */
+    /** Returns whether new changes to the stream must be queued. */
     boolean isBusy() {
         return work != null || row.state() == StreamState.SEALING || row.state() == StreamState.CREATING;
     }
@@ -113,7 +113,7 @@ final class StreamData {
         return graph.epoch(row.currentEpoch());
     }
 
-    /** Where the stream begins. */
+    /** Returns the first readable position in the stream. */
     StreamCut head() {
         return truncation == null ? StreamCuts.beginning(graph) : truncation.cut();
     }
@@ -122,7 +122,7 @@ final class StreamData {
         return truncation == null ? 0 : truncation.sizeBefore();
     }
 
-    /** Whether there are transactions in the state OPEN. */
+    /** Returns whether any transaction is OPEN. */
     boolean hasOpenTransactions() {
         return !open.isEmpty();
     }
@@ -136,8 +136,8 @@ final class StreamData {
     }
 
     /**
-     * Returns the verdict that is replaced or, if there are too many, the oldest one, which is dropped; null if
-     * neither.
+     * Stores a verdict and returns the replaced or evicted one, if any. The oldest verdict is evicted when the limit is
+     * exceeded.
      */
     @Nullable
     VerdictRow put(VerdictRow verdict) {

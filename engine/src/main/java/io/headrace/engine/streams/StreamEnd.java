@@ -21,9 +21,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Seals and deletes streams. In the state SEALING, open transactions are aborted and those being committed are
- * finished. When none is left, the segments are sealed. They have no successors, which tells clients that the stream is
- * sealed.
+ * Seals and deletes streams. In the SEALING state, open transactions are aborted and pending commits are completed. The
+ * segments are then sealed without successors, which signals to clients that the stream is sealed.
  */
 final class StreamEnd implements Workflow {
 
@@ -64,7 +63,7 @@ final class StreamEnd implements Workflow {
         }
     }
 
-    /** Takes the next step towards sealing a stream in the state SEALING, unless other work on it is running. */
+    /** Continues sealing a stream in the SEALING state, unless other work on the stream is in progress. */
     void proceed(StreamData stream, Transactions transactions, Context c) {
         if (stream.state() != StreamState.SEALING || stream.work != null) {
             return;

@@ -31,7 +31,7 @@ import java.util.List;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Answers questions about streams, their segments and their history. Changes nothing. */
+/** Handles read-only queries about streams, their segments and their history. */
 final class StreamQueries {
 
     void addTo(CommandTable<StreamCommand, StreamReply, Context> commands) {
@@ -69,7 +69,7 @@ final class StreamQueries {
                 (stream, query) -> new Valid(StreamCuts.isValid(stream.graph, query.cut())));
     }
 
-    /** Adds a query about the segments of a stream. */
+    /** Registers a handler for a segment query. */
     private static <Q extends StreamCommand.Query> void put(
             CommandTable<StreamCommand, StreamReply, Context> commands,
             Class<Q> type,
@@ -81,7 +81,7 @@ final class StreamQueries {
         });
     }
 
-    /** For a question about the segments of a stream that is not there, or not yet. */
+    /** Returns the failure reply for a stream that does not exist or is still being created. */
     static StreamReply absent(StreamCommand.OfStream command, @Nullable StreamData stream) {
         return stream == null
                 ? missing(command)
@@ -89,7 +89,7 @@ final class StreamQueries {
     }
 
     private static StreamReply missing(StreamCommand.OfStream command) {
-        return new StreamReply.Failed(Code.NOT_FOUND, "there is no stream " + command.stream());
+        return new StreamReply.Failed(Code.NOT_FOUND, "stream " + command.stream() + " does not exist");
     }
 
     private static StreamReply epochSegments(StreamData stream, int epoch) {
@@ -110,8 +110,8 @@ final class StreamQueries {
             }
             segments += epoch.segments().size();
             if (segments > StreamCommand.MAX_EPOCH_SEGMENTS) {
-                return invalid(
-                        "stream " + stream.name() + " has changed too often in this time: ask for a shorter one");
+                return invalid("stream " + stream.name()
+                        + " has too many epochs in the requested time range; use a shorter range");
             }
             found.add(new PastEpoch(
                     epoch.createdMillis(),
@@ -143,18 +143,21 @@ final class StreamQueries {
                 .toList());
     }
 
-    /** Numbers of segments go on in the next life of a stream, so its former segments are told from its own. */
+    /**
+     * Builds the error message for an unknown segment. A recreated stream continues the segment numbering, so segments
+     * of the deleted stream are always detected.
+     */
     private static String neverHad(StreamData stream, long segmentId) {
-        return "stream " + stream.name() + " never had the segment " + SegmentName.shortName(segmentId)
-                + "; if the stream was deleted and created again, readers have to begin anew: reset their group";
+        return "segment " + SegmentName.shortName(segmentId) + " does not belong to stream " + stream.name()
+                + "; if the stream was recreated, reset the reader group";
     }
 
-    /** @param wanted as the client has sent it: a negative offset means the end of a segment that was read */
+    /** @param wanted the start cut as sent by the client, in which a negative offset marks a fully read segment */
     private static StreamReply between(StreamData stream, StreamCut wanted, StreamCut to) {
         EpochGraph graph = stream.graph;
         StreamCut from = StreamCuts.ofClient(stream.sealedSizes, wanted);
         if (from.isUnbounded() && to.isUnbounded()) {
-            return invalid("at least one of the cuts must be bounded");
+            return invalid("at least one stream cut must be bounded");
         }
         for (StreamCut cut : List.of(from, to)) {
             for (long id : cut.offsets().keySet()) {
@@ -166,7 +169,7 @@ final class StreamQueries {
         StreamCut start = from.isUnbounded() ? StreamCuts.beginning(graph) : from;
         StreamCut end = to.isUnbounded() ? StreamCuts.cutOf(stream.current(), Long.MAX_VALUE) : to;
         if (!from.isUnbounded() && !to.isUnbounded() && StreamCuts.compare(graph, end, start) != Order.EQUAL_OR_AFTER) {
-            return invalid("the end lies before the start");
+            return invalid("end cut must not precede start cut");
         }
         KeySpace<CutPosition> head = CutPosition.all(graph, stream.head());
         KeySpace<CutPosition> begin = CutPosition.all(graph, start);
@@ -175,14 +178,14 @@ final class StreamQueries {
                 .toList());
     }
 
-    /** Whether the stream begins behind the segment for all routing keys. */
+    /** Returns whether the head is past the segment for all routing keys. */
     private static boolean isDeleted(SegmentRange segment, KeySpace<CutPosition> head) {
         return head.values(segment.low(), segment.high()).stream().allMatch(p -> p.segment() > segment.id());
     }
 
     /**
-     * Whether a cut of a client says that a segment was read to its end. It says the same of a segment that was not
-     * reached, but then others stand before that.
+     * Returns whether a client's cut marks a segment as fully read. Unreached segments have the same marker, but are
+     * preceded by other segments in the cut.
      */
     private static boolean isRead(SegmentRange segment, StreamCut wanted, KeySpace<CutPosition> begin) {
         return wanted.offsets().getOrDefault(segment.id(), 0L) < 0

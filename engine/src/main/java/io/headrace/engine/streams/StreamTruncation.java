@@ -22,12 +22,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Moves the head of a stream forward, by hand or for {@link Retention}, which also truncates sealed streams: makes sure that the cut lies within the data, makes it the head, then truncates
- * the segments of the cut and deletes those before it.
+ * Advances the head of a stream, on request or for {@link Retention}, which also truncates sealed streams. Verifies
+ * that the cut is within the data, logs it as the new head, then truncates the segments in the cut and deletes all
+ * earlier segments.
  */
 final class StreamTruncation implements Workflow {
 
-    /** Most segments that a cut may name. */
+    /** Maximum number of segments in a stream cut. */
     static final int MAX_CUT = 2 * ScalingPolicy.MAX_SEGMENTS;
 
     void truncate(StreamCommand.TruncateStream command, ReplyTo<? super StreamReply> replyTo, Context c) {
@@ -46,7 +47,7 @@ final class StreamTruncation implements Workflow {
             } else if (c.isAwaited(subject, Event.TRUNCATED)) {
                 c.reply(replyTo, UpdateStreamStatus.FAILURE);
             } else {
-                // The running truncation is retention's, or its caller has gone: no conflict.
+                // Not a conflict: the running truncation was started by retention, or its caller is no longer waiting.
                 c.enqueue(subject, command, replyTo);
             }
         } else if (stream.isBusy()) {
@@ -63,8 +64,8 @@ final class StreamTruncation implements Workflow {
     }
 
     /**
-     * Begins to truncate a stream, which must not be busy, at a valid cut; false if the cut is before the head for some
-     * key.
+     * Starts truncating a stream at a valid cut. The stream must not be busy. Returns false if the cut precedes the
+     * head for any key.
      */
     static boolean begin(StreamData stream, StreamCut cut, Context c) {
         if (StreamCuts.compare(stream.graph, cut, stream.head()) != Order.EQUAL_OR_AFTER) {
@@ -107,7 +108,7 @@ final class StreamTruncation implements Workflow {
         return calls;
     }
 
-    /** Segments of a cut whose length is needed to verify it, but not known here. */
+    /** Returns the segments whose lengths must be fetched to verify the cut. */
     private static List<Long> unmeasured(StreamData stream, StreamCut cut) {
         List<Long> ids = new ArrayList<>();
         cut.offsets().forEach((id, offset) -> {

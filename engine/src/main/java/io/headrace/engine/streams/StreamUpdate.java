@@ -21,8 +21,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Changes the configuration of a stream: tells the segments the new policy, replaces them all if there are not as many
- * as the policy wants, then puts the configuration in force.
+ * Updates a stream's configuration: sends the new policy to the segments, replaces all segments if their count violates
+ * the policy, then applies the configuration.
  */
 final class StreamUpdate implements Workflow {
 

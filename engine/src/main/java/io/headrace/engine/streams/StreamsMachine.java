@@ -25,13 +25,13 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The controller: executes {@link StreamCommand}s. Short commands change rows and reply. Long ones become work, which
- * is stored in the state. The calls of that work go to other partitions once it is durable, and the caller is answered
- * when all of it is done. Scale, commit and abort are answered earlier, when they are decided. There is never more than
- * one work at a time on a stream; other changes wait for it to end.
+ * The controller state machine, which executes {@link StreamCommand}s. Simple commands update rows and reply.
+ * Long-running commands are stored as work items, which call other partitions once they are durable and reply on
+ * completion. Scale, commit and abort reply earlier, as soon as the decision is logged. At most one work item runs per
+ * stream; other changes are queued.
  *
- * <p>Replies to queries are confirmed by the log. A former owner may not know the newest epoch, and a writer that is
- * told of no successors takes the stream for sealed.
+ * <p>Query replies are confirmed through the log. A fenced owner may lack the latest epoch, and a writer that receives
+ * an empty successor list would treat the stream as sealed.
  */
 public final class StreamsMachine implements StateMachine<StreamCommand, StreamReply> {
     private static final int SNAPSHOT_VERSION = 1;
@@ -40,10 +40,13 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     private final StreamsOptions options;
     private final State state = new State();
 
-    /** Size of the newest snapshot. A buffer that grows in steps is copied in each, which takes longer than the rows. */
+    /**
+     * Size of the latest snapshot, used to presize the buffer. Growing the buffer incrementally takes longer than
+     * encoding the rows.
+     */
     private int snapshotBytes;
 
-    // Volatile: what this owner of the partition is about to do.
+    // In-memory state of the current partition owner; not persisted.
     private final Workflows workflows;
     private final Waiters waiters;
     private final HeapQuota quota;
@@ -72,10 +75,12 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     private final Mirroring mirroring = new Mirroring();
 
     /**
+     * Creates a state machine with empty state.
+     *
      * @param segments sends commands to {@code segments} partitions
-     * @param streams sends commands to {@code streams} partitions, this one included
-     * @param self submits a command to this very partition, without a reply; may be called on any thread and must not
-     *     execute the command before it returns. Commands that come when the partition is gone are dropped
+     * @param streams sends commands to {@code streams} partitions, including this one
+     * @param self submits a command to this partition without expecting a reply. May be called from any thread and must
+     *     not execute the command synchronously. Commands submitted after the partition has closed are dropped
      */
     public StreamsMachine(
             StreamsOptions options, SegmentCalls segments, StreamCalls streams, Consumer<StreamCommand> self) {
@@ -97,7 +102,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     public void execute(
             StreamCommand command, ReplyTo<? super StreamReply> replyTo, Turn<StreamCommand, StreamReply> turn) {
         Context c = context(turn);
-        // Workflows call by InternalCommand.Called, and may do all.
+        // Workflow calls are wrapped in an internal command and bypass this check.
         if (!mirroring.refuses(command, replyTo, c)) {
             commands.execute(command, replyTo, c);
         }
@@ -199,7 +204,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         workflows.check();
     }
 
-    /** Executes a call of a workflow, unless it is outdated. */
+    /** Executes a workflow call unless it is outdated. */
     private void called(InternalCommand.Called called, ReplyTo<? super StreamReply> replyTo, Context c) {
         CallStamp stamp = called.stamp();
         int slot = Slots.ofScope(called.scope());
@@ -214,7 +219,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         commands.execute(called.command(), replyTo, c);
     }
 
-    /** Does what has become possible in this turn: commands that waited, work that may begin, steps without calls. */
+    /** Runs everything unblocked in this turn: queued commands, pending work and steps without calls. */
     private void runReady(Context c) {
         do {
             while (!released.isEmpty()) {
@@ -226,7 +231,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     }
 
     /**
-     * Begins whatever waits for a subject, if no work is running on it. On a stream, commits alternate with other
+     * Starts a subject's pending operations unless work is in progress. On a stream, commits alternate with other
      * changes.
      */
     private void proceed(Subject subject, Context c) {
@@ -236,7 +241,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         }
         StreamData stream = state.stream(of.stream());
         if (stream != null && stream.work != null) {
-            // A commit was requested while other work is running. It begins when that ends.
+            // A commit was requested during other work. It starts when that work completes.
             return;
         }
         boolean wasCommit = committedLast.remove(of.stream());
@@ -265,10 +270,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         return true;
     }
 
-    /**
-     * Executes the commands queued for a subject, until one of them begins new work. A command that is queued again has
-     * its turn later.
-     */
+    /** Executes a subject's queued commands until one starts new work. Re-queued commands wait for a later pass. */
     private void executeQueue(Subject subject, Context c) {
         for (int left = waiters.queued(subject); left > 0 && state.work(subject) == null; left--) {
             Waiters.Queued queued = waiters.take(subject);
@@ -281,12 +283,12 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     public void apply(int type, ByteBuf body, long frame, int offset) {
         Row row = RowCodec.read(body);
         if (body.isReadable()) {
-            throw corrupt(body.readableBytes() + " bytes follow " + row);
+            throw corrupt(body.readableBytes() + " trailing bytes after " + row);
         }
         switch (type) {
             case RowCodec.PUT -> state.put(row);
             case RowCodec.REMOVE -> state.remove(row);
-            default -> throw corrupt("a record has the unknown type " + type);
+            default -> throw corrupt("unknown record type " + type);
         }
     }
 
@@ -294,7 +296,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         return new LogException(LogException.Kind.CORRUPT, what);
     }
 
-    /** A version byte, then all rows. */
+    /** Writes a version byte followed by all rows. */
     @Override
     public void snapshot(ByteBuf out) {
         int start = out.writerIndex();
@@ -309,7 +311,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         snapshotBytes = in.readableBytes();
         int version = in.readUnsignedByte();
         if (version != SNAPSHOT_VERSION) {
-            throw corrupt("a snapshot has version " + version + ", this program knows " + SNAPSHOT_VERSION);
+            throw corrupt("unsupported snapshot version " + version + ", expected " + SNAPSHOT_VERSION);
         }
         while (in.isReadable()) {
             state.put(RowCodec.read(in));
@@ -319,7 +321,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     @Override
     public void recovered(Turn<StreamCommand, StreamReply> turn) {
         Context c = context(turn);
-        // The epoch is kept outside the log, so no owner number comes twice, even if the end of the log were lost.
+        // The epoch is stored outside the log, so owner numbers stay unique even if the log tail is lost.
         c.put(new OwnerRow(Math.max(state.owner() + 1, turn.epoch())));
         workflows.begin(state.owner(), turn.random().nextLong() >>> 2);
         scopes.createSystemScope(options, c);
@@ -364,7 +366,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         return quota.taken();
     }
 
-    /** The log need not keep any frame: rows are copied out of it. */
+    /** Returns {@link Long#MAX_VALUE}: rows are copied out of the log, so no frames need to be retained. */
     @Override
     public long oldestFrame() {
         return Long.MAX_VALUE;

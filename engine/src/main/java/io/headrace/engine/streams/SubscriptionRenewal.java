@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Repeats the subscriptions of each reader group after recovery. This restores subscriptions that version 0.1.0 dropped, or that were
- * lost when the stream's partition was rebuilt. Existing subscriptions keep their positions.
+ * Resends each reader group's subscriptions after recovery. This restores subscriptions that version 0.1.0 dropped, or
+ * that were lost when the stream's partition was rebuilt. Existing subscriptions keep their positions.
  */
 final class SubscriptionRenewal implements Workflow {
 
@@ -18,7 +18,10 @@ final class SubscriptionRenewal implements Workflow {
         }
     }
 
-    /** Changes of the group must wait while this is true: a retried call could undo an unsubscription. */
+    /**
+     * Returns whether a renewal is in progress. Changes to the group must wait for it, because a retried call could
+     * undo an unsubscription.
+     */
     static boolean isRunning(Row.GroupRow group, Context c) {
         return c.isRunning(new Work.Subject.OfSubscriptions(group.scope(), group.group()));
     }

@@ -47,7 +47,7 @@ final class Subscriptions {
         c.reply(replyTo, UpdateSubscriberStatus.SUCCESS);
     }
 
-    /** The position of each subscriber of a stream, ordered by subscriber. */
+    /** Returns the positions of a stream's subscribers, ordered by subscriber name. */
     static List<StreamCut> positions(StreamData stream, State state) {
         return state.subscribers(stream.name()).values().stream()
                 .map(row -> position(stream, row))
@@ -58,7 +58,7 @@ final class Subscriptions {
         return row.cut().isUnbounded() ? StreamCuts.beginning(stream.graph) : row.cut();
     }
 
-    /** Where a group begins to read, given the start in its configuration: not before the head. */
+    /** Returns the group's configured start position, or the head if that position is invalid or precedes the head. */
     private static StreamCut start(StreamData stream, StreamCut wanted) {
         StreamCut cut = StreamCuts.ofClient(stream.sealedSizes, wanted);
         return isPosition(stream, cut) && StreamCuts.compare(stream.graph, cut, stream.head()) == Order.EQUAL_OR_AFTER

@@ -26,28 +26,28 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Answers when the data of a stream was written, and where the data of a time begins, or an event near a place. The segments know
- * that, so it asks them.
+ * Converts between write times and stream positions, and finds event boundaries near a position, by querying the
+ * segments.
  */
 final class TimeQueries implements Workflow {
-    /** Questions that wait for segments at a time. */
+    /** Maximum number of concurrent queries. */
     private static final int MAX_RUNNING = 1_000;
 
     /**
-     * Epochs before that of a time in which there may still be data of the time: segments are sealed after those that replace
-     * them were created, and a commit may roll the stream by two epochs at once.
+     * Number of earlier epochs that may hold data written at a given time. Segments are sealed only after their
+     * successors are created, and a rolling commit adds two epochs at once.
      */
     private static final int OVERLAPPING_EPOCHS = 2;
 
     /**
-     * A question that waits for segments.
+     * A query awaiting segment replies.
      *
-     * @param segments ids of those that are asked, in this order
-     * @param epoch the one that was current at the time asked for
+     * @param segments the IDs of the queried segments, in call order
+     * @param epoch the epoch that was current at the requested time
      */
     private record Question(StreamCommand.TimeQuery query, List<Long> segments, int epoch) {}
 
-    // Volatile.
+    // Not persisted.
     private final Map<Subject, Question> running = new HashMap<>();
     private long last;
 
@@ -56,7 +56,7 @@ final class TimeQueries implements Workflow {
         if (stream == null || stream.state() == StreamState.CREATING) {
             c.reply(replyTo, StreamQueries.absent(query, stream));
         } else if (running.size() >= MAX_RUNNING) {
-            c.fail(replyTo, Code.RESOURCE_EXHAUSTED, "too many questions about times are waiting; try again later");
+            c.fail(replyTo, Code.RESOURCE_EXHAUSTED, "too many pending time queries; retry later");
         } else {
             Subject subject = new Subject.OfQuestion(++last);
             running.put(subject, question(query, stream));
@@ -116,7 +116,7 @@ final class TimeQueries implements Workflow {
                 : ((StreamCommand.GetTimesOfCut) query).cut();
     }
 
-    /** A negative offset is the end of a segment that was read. */
+    /** Returns a segment's offset in a cut. A negative offset denotes the end of a fully read segment. */
     private static long offset(StreamCut cut, long segment) {
         long offset = cut.offsets().getOrDefault(segment, 0L);
         return offset < 0 ? Long.MAX_VALUE : offset;
@@ -170,8 +170,8 @@ final class TimeQueries implements Workflow {
     }
 
     /**
-     * The cut in the latest epoch before which there is no data of the time. Segments that are gone lie before the head, which
-     * is as far back as the cut may be.
+     * Returns the cut in the latest epoch that skips no data from the requested time. Deleted segments precede the
+     * head, so the result is clamped to the head.
      */
     private static StreamCut cut(StreamData stream, int epochOfTime, Map<Long, SegmentReply> replies) {
         int oldest = oldest(epochOfTime);
@@ -188,7 +188,7 @@ final class TimeQueries implements Workflow {
         return UpperBound.of(stream.graph, List.of(StreamCut.of(offsets), stream.head()));
     }
 
-    /** Whether there is data of the time in segments that an epoch does not have any more. */
+    /** Returns whether segments sealed before {@code epoch} hold data from the requested time. */
     private static boolean hasDataBefore(EpochGraph graph, int oldest, int epoch, Map<Long, SegmentReply> replies) {
         return graph.segmentsOf(oldest, epoch - 1).stream()
                 .filter(segment -> !graph.epoch(epoch).contains(segment.id()))

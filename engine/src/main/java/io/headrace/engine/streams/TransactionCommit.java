@@ -22,51 +22,55 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Makes transactions visible, those of the lowest epoch first, in the order of their commits.
+ * Makes committed transactions visible, ordered by epoch and then by commit order.
  *
- * <p>Transactions of the current epoch are merged into its segments. Those of an older one cannot be: data of an epoch
- * must be read before that of later epochs. So the stream is rolled: a duplicate of the transactions' epoch follows the
- * current one and takes the data, and a duplicate of the current epoch follows that and takes all later appends.
+ * <p>Transactions from the current epoch are merged into its segments. This is not possible for older transactions,
+ * because data must be read in epoch order. Instead, the stream is rolled by appending two epochs: a duplicate of the
+ * transactions' epoch, which receives their data, and a duplicate of the current epoch, which receives all later
+ * appends.
  *
- * <p>A roll replaces all segments twice. So it waits for others that can share it, for a second at most: as long as there are open
- * transactions of the same epoch.
+ * <p>A roll replaces all segments twice. To share that cost, it waits for up to one second while other transactions
+ * from the same epoch are open.
  *
- * <p>The stream is also rolled if a client has deleted a segment of the current epoch, or sealed it by itself, as a
- * writer of bytes may.
+ * <p>The stream is also rolled if a client has directly deleted or sealed a current segment, as a byte stream writer
+ * can.
  */
 final class TransactionCommit implements Workflow {
     private static final int MAX_BATCH = 100;
 
-    /** Most transactions that share a roll. */
+    /** Maximum number of transactions per roll. */
     private static final int MAX_ROLLED = 1_000;
 
-    /** How long a roll waits for more transactions. */
+    /** Maximum time that a roll waits for more transactions. */
     private static final long ROLL_MILLIS = 1_000;
 
-    /** What is to be done next. Constants are stored by ordinal: never reorder them. */
+    /** The next step to run. Persisted by ordinal; do not reorder. */
     enum Step {
         /**
-         * Merge into the current epoch. That completes the commit, unless a segment of the epoch is sealed or gone:
-         * then the rest is rolled.
+         * Merges into the current epoch. This completes the commit unless a target segment is sealed or deleted, in
+         * which case the remainder is rolled.
          */
         MERGE,
-        /** Create the segments of the duplicate of the transactions' epoch. */
+        /** Creates the segments that duplicate the transactions' epoch. */
         ROLL_CREATE,
         ROLL_MERGE,
-        /** Seal those segments: nothing but the transactions goes there. */
+        /** Seals the duplicate segments, which hold only transaction data. */
         ROLL_SEAL,
-        /** Create the segments of the duplicate of the current epoch; then both epochs are remembered. */
+        /** Creates the segments that duplicate the current epoch, then logs both new epochs. */
         ROLL_CREATE_NEXT,
-        /** Seal the segments of the current epoch. */
+        /** Seals the segments of the current epoch. */
         ROLL_SEAL_ACTIVE,
-        /** Ask for final lengths; then the second duplicate becomes the current epoch. */
+        /** Fetches the final lengths, then activates the second duplicate epoch. */
         ROLL_MEASURE
     }
 
     private final Transactions transactions;
     private final Watermarks watermarks;
 
-    /** Streams whose rolls wait, and since when, the first ones first. Volatile: a new owner waits anew. */
+    /**
+     * Streams with a delayed roll and the start of the delay, oldest first. Not persisted: a new owner restarts the
+     * delay.
+     */
     private final Map<StreamName, Long> waiting = new LinkedHashMap<>();
 
     TransactionCommit(Transactions transactions, Watermarks watermarks) {
@@ -74,7 +78,7 @@ final class TransactionCommit implements Workflow {
         this.watermarks = watermarks;
     }
 
-    /** Takes up rolls that have waited long enough. */
+    /** Resumes rolls whose delay has elapsed. */
     void tick(Context c) {
         for (Map.Entry<StreamName, Long> roll : waiting.entrySet()) {
             if (c.now() < roll.getValue() + ROLL_MILLIS) {
@@ -89,7 +93,7 @@ final class TransactionCommit implements Workflow {
         return canBeJoined && c.now() < waiting.computeIfAbsent(stream.name(), name -> c.now()) + ROLL_MILLIS;
     }
 
-    /** Begins a commit if the stream has nothing else to do and something to commit. */
+    /** Starts a commit if the stream has committing transactions and no other work. */
     boolean begin(StreamData stream, Context c) {
         boolean ready = stream.state() == StreamState.ACTIVE || stream.state() == StreamState.SEALING;
         if (!ready || stream.work != null || stream.committing.isEmpty()) {
@@ -142,7 +146,7 @@ final class TransactionCommit implements Workflow {
         };
     }
 
-    /** One call for each segment of the target epoch. It merges all transactions in order. */
+    /** Returns one call per target segment, each merging all transactions in order. */
     private static List<Call> merges(StreamData stream, Commit commit, Epoch target) {
         List<Call> calls = new ArrayList<>();
         for (SegmentRange segment : target.segments()) {
@@ -157,7 +161,7 @@ final class TransactionCommit implements Workflow {
         return calls;
     }
 
-    /** The epoch that takes the transactions' data: a copy of theirs. */
+    /** Returns the duplicate of the transactions' epoch, which receives their data. */
     private static Epoch duplicate(StreamData stream, Commit commit) {
         int number = commit.active() + 1;
         return new Epoch(
@@ -167,7 +171,7 @@ final class TransactionCommit implements Workflow {
                 stream.graph.epoch(commit.epoch()).renumbered(number));
     }
 
-    /** The epoch in which the stream goes on: a copy of the one that was current. */
+    /** Returns the duplicate of the current epoch, which receives appends after the roll. */
     private static Epoch nextActive(StreamData stream, Commit commit) {
         int number = commit.active() + 2;
         Epoch active = stream.graph.epoch(commit.active());
@@ -242,8 +246,8 @@ final class TransactionCommit implements Workflow {
     }
 
     /**
-     * For each transaction that carries a time, notes it for the writer, with the ends of the target segments after the
-     * merge as the position.
+     * Records the writer timestamp of each transaction that has one, using the segment lengths after its merge as the
+     * position.
      */
     private void noteWriters(StreamData stream, Commit commit, Epoch target, Answers answers, Context c) {
         for (int i = 0; i < commit.transactions().size(); i++) {

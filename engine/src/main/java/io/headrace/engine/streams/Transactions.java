@@ -33,10 +33,10 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates, pings and aborts transactions, and accepts their commits, which {@link TransactionCommit} carries out.
+ * Creates, renews and aborts transactions, and accepts commit requests for {@link TransactionCommit} to execute.
  *
- * <p>The row of a transaction is its only durable state. Until its caller is answered, an OPEN transaction may lack
- * some of its segments; if that never happens, it ends with its lease. It is COMMITTING until the commit is done, and
+ * <p>A transaction's row is its only durable state. An OPEN transaction may lack some segments until the creation reply
+ * is sent; if creation never completes, the lease expires. A transaction is COMMITTING until the commit completes, or
  * ABORTING until its segments are deleted.
  */
 final class Transactions implements Workflow {
@@ -44,18 +44,18 @@ final class Transactions implements Workflow {
     private static final int MAX_OPEN = 100_000;
     private static final int LIST_LIMIT = 500;
 
-    /** Most transactions that a turn aborts, and most outcomes that it forgets. */
+    /** Maximum number of transactions aborted, or outcomes evicted, per turn. */
     static final int TRANSACTIONS_PER_TURN = 128;
 
-    /** Heap that outcomes may always take: some 65,000 of them. */
+    /** Minimum heap allowance for outcomes, enough for about 65,000. */
     static final long MIN_COMPLETED_BYTES = 8 << 20;
 
-    /** Heap that outcomes take at most: half a million of them, which add some 30 MB to each snapshot. */
+    /** Maximum heap allowance for outcomes, enough for about 500,000, which add roughly 30 MB to each snapshot. */
     static final long MAX_COMPLETED_BYTES = 64 << 20;
 
     /**
-     * How long a request for the state of a transaction waits while that is being committed. Clients can only poll for
-     * the outcome, and most commits take some milliseconds.
+     * Maximum time that a status request waits for a commit in progress. Clients can only poll for the outcome, and
+     * most commits take a few milliseconds.
      */
     private static final long OUTCOME_MILLIS = 1_000;
 
@@ -72,7 +72,7 @@ final class Transactions implements Workflow {
         StreamData stream = c.state().stream(command.stream());
         long lease = command.leaseMillis();
         if (stream == null) {
-            c.fail(replyTo, Code.NOT_FOUND, "there is no stream " + command.stream());
+            c.fail(replyTo, Code.NOT_FOUND, "stream " + command.stream() + " does not exist");
         } else if (stream.state() == StreamState.CREATING) {
             c.fail(replyTo, Code.INTERNAL, "stream " + command.stream() + " is being created");
         } else if (stream.isSealed() || stream.state() == StreamState.SEALING) {
@@ -81,9 +81,14 @@ final class Transactions implements Workflow {
             c.fail(
                     replyTo,
                     Code.INVALID_ARGUMENT,
-                    "the lease must be " + MIN_LEASE_MILLIS + " to " + options.leaseMillis() + " ms, not " + lease);
+                    "lease must be between " + MIN_LEASE_MILLIS + " and " + options.leaseMillis() + " ms, got "
+                            + lease);
         } else if (stream.transactions.size() >= MAX_OPEN) {
-            c.fail(replyTo, Code.RESOURCE_EXHAUSTED, "stream " + command.stream() + " has too many transactions");
+            c.fail(
+                    replyTo,
+                    Code.RESOURCE_EXHAUSTED,
+                    "stream " + command.stream() + " has too many transactions (limit " + MAX_OPEN
+                            + "); commit or abort some");
         } else if (!c.quota().allowsGrowth()) {
             c.failForQuota(replyTo);
         } else {
@@ -169,8 +174,8 @@ final class Transactions implements Workflow {
     }
 
     /**
-     * Aborts up to {@link #TRANSACTIONS_PER_TURN} open transactions of a stream that is being sealed. Called again when one of them is
-     * gone.
+     * Aborts up to {@link #TRANSACTIONS_PER_TURN} open transactions of a stream that is being sealed. Called again
+     * whenever an abort completes.
      */
     void abortOpen(StreamData stream, Context c) {
         if (!stream.hasOpenTransactions()) {
@@ -183,7 +188,7 @@ final class Transactions implements Workflow {
         open.forEach(row -> abort(row, c));
     }
 
-    /** Replaces a transaction by its outcome, and forgets an old outcome if there are too many. */
+    /** Replaces a transaction with its outcome, evicting an old outcome if the limit is exceeded. */
     void end(TransactionRow row, boolean committed, Context c) {
         c.put(new CompletedRow(row.name(), row.id(), committed, c.now()));
         c.remove(row);
@@ -196,7 +201,7 @@ final class Transactions implements Workflow {
         }
     }
 
-    /** Heap for outcomes: a quarter of what the other rows leave free. */
+    /** Returns the heap allowance for outcomes: a quarter of the remaining quota, within fixed bounds. */
     private static long completedBytes(Context c) {
         return Math.max(
                 MIN_COMPLETED_BYTES, Math.min(MAX_COMPLETED_BYTES, c.quota().left() / 4));
@@ -223,7 +228,7 @@ final class Transactions implements Workflow {
     void listOpen(StreamCommand.ListOpenTransactions command, ReplyTo<? super StreamReply> replyTo, Context c) {
         StreamData stream = c.state().stream(command.stream());
         Collection<TransactionRow> all = stream == null ? List.of() : stream.transactions.values();
-        // Numbers are given in the order of creation.
+        // Transaction numbers are assigned in creation order.
         List<OpenTransaction> oldest = all.stream()
                 .filter(row -> row.id().getLeastSignificantBits() > command.after())
                 .sorted(Comparator.comparingLong(row -> row.id().getLeastSignificantBits()))
@@ -239,7 +244,7 @@ final class Transactions implements Workflow {
         c.reply(replyTo, new OpenTransactions(oldest, all.size(), c.now()));
     }
 
-    /** A prepared transaction has no lease. */
+    /** Removes the lease of a transaction that has been prepared. */
     void endLease(UUID transaction) {
         leases.end(transaction);
     }
@@ -262,8 +267,8 @@ final class Transactions implements Workflow {
     }
 
     /**
-     * Takes over the transactions of a former owner. Their leases are not in the log, so each open one gets the longest. It gets
-     * that also if it should have ended meanwhile: for as long as there was no owner, nobody could commit it.
+     * Resumes transactions after recovery. Leases are not logged, so each open transaction gets the maximum lease. This
+     * includes overdue transactions, because clients could not commit while the partition had no owner.
      */
     void recovered(StreamData stream, Context c) {
         long lease = Math.min(options.leaseMillis(), options.transactionMillis());
@@ -276,7 +281,7 @@ final class Transactions implements Workflow {
         }
     }
 
-    /** Aborts transactions whose leases are over, and forgets old outcomes. */
+    /** Aborts transactions with expired leases and evicts old outcomes. */
     void tick(Context c) {
         outcomes.tick(c.turn());
         for (Leases.Lease expired : leases.takeExpired(c.now(), TRANSACTIONS_PER_TURN)) {
@@ -331,7 +336,7 @@ final class Transactions implements Workflow {
             c.answer(
                     subject,
                     Event.CREATED,
-                    new StreamReply.Failed(Code.INVALID_ARGUMENT, "the transaction was aborted already"));
+                    new StreamReply.Failed(Code.INVALID_ARGUMENT, "transaction " + row.id() + " was already aborted"));
             if (created) {
                 c.start(subject);
             } else {

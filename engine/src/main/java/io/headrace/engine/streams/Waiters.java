@@ -21,27 +21,30 @@ import java.util.Set;
 import java.util.function.ToLongFunction;
 
 /**
- * Callers that cannot be answered yet. Some wait for work to end; the commands of others are queued until other work on
- * their subject has ended. Volatile; bounded in number and in bytes.
+ * Tracks callers whose replies are pending. A caller is either parked until its work completes, or its command is
+ * queued until other work on the subject completes. Not persisted; bounded by count and by size.
  */
 final class Waiters {
-    /** Commands that wait for one subject. */
+    /** Maximum number of queued commands per subject. */
     private static final int MAX_QUEUE = 64;
 
-    /** Callers that wait for work to end, in all. */
+    /** Maximum number of parked callers across all subjects. */
     private static final int MAX_PARKED = 20_000;
 
-    /** Rough heap size of all commands that wait. */
+    /** Maximum estimated heap usage of all queued commands. */
     private static final long MAX_QUEUED_BYTES = 32 << 20;
 
     private static final Failed TOO_MANY =
-            new Failed(Code.RESOURCE_EXHAUSTED, "too many requests are waiting; try again later");
-    private static final Failed TIMED_OUT =
-            new Failed(Code.DEADLINE_EXCEEDED, "the operation is not finished yet; it continues in the background");
+            new Failed(Code.RESOURCE_EXHAUSTED, "too many pending requests; retry later");
+    private static final Failed TIMED_OUT = new Failed(
+            Code.DEADLINE_EXCEEDED, "timed out waiting for the operation, which continues in the background");
     private static final Failed NOT_BEGUN = new Failed(
-            Code.DEADLINE_EXCEEDED, "another operation is still running; this one was not started, try again");
+            Code.DEADLINE_EXCEEDED,
+            "operation was not started because another operation is still in progress; retry later");
 
-    /** Rough heap size of what can be large in a command, or in the step of a mirror. Other types have nothing large. */
+    /**
+     * Heap size estimators for commands and mirror steps with potentially large payloads. Other types are negligible.
+     */
     private static final Map<Class<?>, ToLongFunction<Object>> CONTENTS = Map.ofEntries(
             weighs(StreamCommand.TruncateStream.class, c -> weight(c.cut())),
             weighs(StreamCommand.UpdateStream.class, c -> weight(c.configuration())),
@@ -63,7 +66,7 @@ final class Waiters {
             weighs(MirrorStep.Note.class, step -> weight(step.position())),
             weighs(MirrorStep.Truncate.class, step -> weight(step.cut())));
 
-    /** What a caller may wait for. */
+    /** The events that a caller can wait for. */
     enum Event {
         CREATED,
         UPDATED,
@@ -77,7 +80,7 @@ final class Waiters {
 
     private record Key(Subject subject, Event event) {}
 
-    /** A waiting caller. All have the same time-out, so they time out in the order in which they came. */
+    /** A waiting caller. All callers have the same timeout, so they expire in arrival order. */
     private abstract static class Waiting {
         final ReplyTo<? super StreamReply> replyTo;
         final long untilMillis;
@@ -97,7 +100,7 @@ final class Waiters {
         }
     }
 
-    /** A command that is to be executed later. */
+    /** A command queued for later execution. */
     static final class Queued extends Waiting {
         private final Subject subject;
         private final StreamCommand command;
@@ -121,7 +124,7 @@ final class Waiters {
     private final StreamReply tooLong;
     private final StreamReply tooMany;
 
-    /** All callers in the order in which they came, so that a tick looks only at those that have timed out. */
+    /** All callers in arrival order, so that a tick only needs to visit expired ones. */
     private final Set<Waiting> waiting = new LinkedHashSet<>();
 
     private final Map<Key, Deque<Parked>> parked = new HashMap<>();
@@ -135,15 +138,12 @@ final class Waiters {
         this.tooMany = tooMany;
     }
 
-    /** For callers that get an error if they wait too long, or if too many wait already. */
+    /** Creates a registry that replies with an error on timeout or overflow. */
     static Waiters failing(long waitMillis) {
         return new Waiters(waitMillis, TIMED_OUT, TOO_MANY);
     }
 
-    /**
-     * For callers that get the reply {@code otherwise} if they wait too long for work to end, or if too many wait
-     * already.
-     */
+    /** Creates a registry that replies with {@code otherwise} on overflow or when a parked caller times out. */
     static Waiters content(long waitMillis, StreamReply otherwise) {
         return new Waiters(waitMillis, otherwise, otherwise);
     }
@@ -161,7 +161,7 @@ final class Waiters {
         turn.setCaller(null);
     }
 
-    /** Whether a caller waits for this event. */
+    /** Returns whether any caller is waiting for the event. */
     boolean isAwaited(Subject subject, Event event) {
         return parked.containsKey(new Key(subject, event));
     }
@@ -194,20 +194,20 @@ final class Waiters {
         turn.setCaller(null);
     }
 
-    /** Number of commands that wait for a subject. */
+    /** Returns the number of commands queued for a subject. */
     int queued(Subject subject) {
         Deque<Queued> queue = queues.get(subject);
         return queue == null ? 0 : queue.size();
     }
 
-    /** Takes the command that has waited longest for a subject; there must be one. */
+    /** Removes and returns a subject's oldest queued command. The queue must not be empty. */
     Queued take(Subject subject) {
         Queued first = queues.getOrDefault(subject, new ArrayDeque<>(1)).getFirst();
         drop(first);
         return first;
     }
 
-    /** Answers the callers that have timed out. */
+    /** Replies to callers that have timed out. */
     void tick(Turn<StreamCommand, StreamReply> turn) {
         while (!waiting.isEmpty()) {
             Waiting oldest = waiting.iterator().next();
@@ -253,7 +253,7 @@ final class Waiters {
         return CONTENTS.getOrDefault(commandOrStep.getClass(), small -> 0).applyAsLong(commandOrStep);
     }
 
-    /** Rough heap size of a command. */
+    /** Returns the estimated heap size of a command in bytes. */
     private static long weight(StreamCommand command) {
         return 1_024 + contents(command);
     }

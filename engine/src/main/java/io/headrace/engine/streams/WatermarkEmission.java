@@ -21,24 +21,24 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes watermarks into mark streams, in three steps. The first asks where the mark stream ends, and logs that with
- * the watermark. The second appends the watermark there, once; if others have written to the mark stream meanwhile, the
- * watermark is given up. The third moves the stream's revision mark to the watermark before, and drops old watermarks.
- * A first step that is interrupted leaves no trace: it is made again in the next period.
+ * Writes watermarks to mark streams in three steps. The first fetches the mark stream's length and logs it with the
+ * watermark. The second appends the watermark at that offset exactly once, or discards it if another writer has
+ * appended first. The third advances the revision mark to the previous watermark and truncates old watermarks. An
+ * interrupted first step leaves no durable state and is retried in the next period.
  */
 final class WatermarkEmission implements Workflow {
-    /** Writer id of the appends to mark streams. */
+    /** The writer ID used for appends to mark streams. */
     static final UUID WRITER = new UUID(0x6865_6164_7261_6365L, 1);
 
-    /** The attribute that clients of revisioned streams know as the stream's mark. */
+    /** The segment attribute that revisioned stream clients read as the stream's mark. */
     static final UUID REVISION_MARK = UUID.fromString("7df9a874-246c-c9d6-9397-cdd19ead68c5");
 
-    /** Emissions that run at a time. */
+    /** Maximum number of concurrent emissions. */
     private static final int MAX_RUNNING = 64;
 
-    // Volatile.
+    // Not persisted.
     private final Set<StreamName> running = new HashSet<>();
-    /** Watermarks that are in their first step. */
+    /** Watermarks in the first step, which are not yet logged. */
     private final Map<StreamName, Watermark> decided = new HashMap<>();
 
     boolean isRunning(StreamName stream) {
@@ -49,14 +49,14 @@ final class WatermarkEmission implements Workflow {
         return running.size() >= MAX_RUNNING;
     }
 
-    /** Begins to emit a watermark; no other emission for the stream may be running. */
+    /** Starts emitting a watermark. The stream must have no other emission in progress. */
     void begin(StreamName stream, Watermark watermark, Context c) {
         decided.put(stream, watermark);
         running.add(stream);
         c.start(new Subject.OfMark(stream));
     }
 
-    /** Continues an emission that a former owner has begun. */
+    /** Resumes an emission started by a previous owner. */
     void recovered(StreamData stream, Context c) {
         if (stream.mark != null && stream.mark.next() != null) {
             running.add(stream.name());
@@ -85,7 +85,7 @@ final class WatermarkEmission implements Workflow {
                 new Call.ToSegment(new SegmentCommand.GetAttribute(segment, REVISION_MARK)));
     }
 
-    /** The segment that watermarks go to; null if there is none. */
+    /** Returns the mark stream's current segment, or null if the mark stream is missing or sealed. */
     private static @Nullable Long segmentOf(StreamName stream, Context c) {
         StreamData marks = c.state().stream(stream.mark());
         return marks == null || marks.isSealed()
@@ -138,10 +138,10 @@ final class WatermarkEmission implements Workflow {
         }
     }
 
-    /** The row to continue with; null if the mark stream cannot be written to. */
+    /** Returns the row for the append step, or null if the mark stream is not writable. */
     private static @Nullable MarkRow measured(StreamData stream, Watermark watermark, Answers answers, Context c) {
         Long segmentId = segmentOf(stream.name(), c);
-        // The answers may be about a former stream of the same name.
+        // The replies may refer to a deleted stream with the same name.
         if (segmentId == null
                 || answers.replies().size() != 2
                 || !(answers.calls().get(0) instanceof Call.ToSegment call)

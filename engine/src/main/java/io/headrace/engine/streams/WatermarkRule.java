@@ -14,24 +14,24 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Decides whether a watermark follows from the times that a stream's writers have noted. A pure function. */
+/** Computes the next watermark, if any, from the timestamps reported by a stream's writers. A pure function. */
 final class WatermarkRule {
 
     /**
-     * The result of a pass.
+     * The result of one evaluation.
      *
-     * @param next the watermark to emit; null if there is none yet
-     * @param inactive writers that the others no longer wait for
-     * @param waiting writers that are waited for, and since when
+     * @param next the watermark to emit, or null if none is ready
+     * @param inactive the writers that no longer hold back watermarks
+     * @param waiting the lagging writers, each with the time at which the wait started
      */
     record Outcome(@Nullable Watermark next, List<WriterRow> inactive, SortedMap<String, Long> waiting) {}
 
     private WatermarkRule() {}
 
     /**
-     * @param last the newest watermark; null if there is none
-     * @param waiting from the outcome of the pass before
-     * @param timeoutMillis how long the others wait for a writer that has noted no time after the last watermark
+     * @param last the latest watermark, or null if none
+     * @param waiting the lagging writers from the previous evaluation
+     * @param timeoutMillis how long to wait for a writer that has not advanced past the latest watermark
      */
     static Outcome decide(
             EpochGraph graph,

@@ -23,27 +23,26 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * Collects what writers note about time: up to which position a writer's events are not later than a timestamp. Once a
- * period it looks at the writers of a stream. When all have noted a new time, but for those that have timed out, a
- * watermark is emitted.
+ * Collects writer timestamps, each an upper bound on the times of the writer's events up to a position. Checks each
+ * stream once per period and emits a watermark when every writer has advanced or timed out.
  *
- * <p>The first period of a stream begins with the first note, so that all writers that start within it are in the first
- * watermark: otherwise the events of a slower one could be older than the watermark says.
+ * <p>A stream's first period starts with the first timestamp, so the first watermark includes all writers that start
+ * within that period. Otherwise a slower writer's events could be older than the watermark.
  */
 final class Watermarks {
     static final int MAX_WRITER_LENGTH = 1_024;
     private static final int MAX_WRITERS = 10_000;
 
-    /** A turn looks at no further stream after this many writers. Also the most writers that one pass forgets. */
+    /** A turn checks no further streams after this many writers. Also limits the writers removed per evaluation. */
     private static final int WRITERS_PER_TURN = 1_000;
 
     private final WatermarkEmission emission;
     private final long periodMillis;
 
-    /** Streams with writers, and when to look at each of them next. The earliest comes first. Volatile. */
+    /** The next check time of each stream that has writers, earliest first. Not persisted. */
     private final Map<StreamName, Long> due = new LinkedHashMap<>();
 
-    /** For each stream, the writers that the others wait for, and since when. Volatile. */
+    /** The lagging writers per stream, each with the time at which the wait started. Not persisted. */
     private final Map<StreamName, SortedMap<String, Long>> waiting = new HashMap<>();
 
     Watermarks(StreamsOptions options, WatermarkEmission emission) {
@@ -51,7 +50,7 @@ final class Watermarks {
         this.periodMillis = options.watermarkMillis();
     }
 
-    /** Begins a period for the writers that former owners have left. */
+    /** Starts a period if the recovered stream has writers. */
     void recovered(StreamData stream, Context c) {
         if (!stream.writers.isEmpty()) {
             beginPeriod(stream.name(), c);
@@ -66,7 +65,7 @@ final class Watermarks {
     void note(StreamCommand.NoteTimestamp command, ReplyTo<? super StreamReply> replyTo, Context c) {
         StreamData stream = c.state().stream(command.stream());
         if (stream == null) {
-            c.fail(replyTo, Code.NOT_FOUND, "there is no stream " + command.stream());
+            c.fail(replyTo, Code.NOT_FOUND, "stream " + command.stream() + " does not exist");
         } else if (command.writer().length() > MAX_WRITER_LENGTH
                 || command.position().offsets().size() > StreamTruncation.MAX_CUT) {
             c.reply(replyTo, NoteTimestampStatus.INTERNAL_ERROR);
@@ -86,7 +85,7 @@ final class Watermarks {
 
     NoteTimestampStatus note(StreamData stream, String writer, long timestamp, StreamCut position, Context c) {
         if (stream.name().isMark() || stream.name().scope().equals(Names.SYSTEM_SCOPE)) {
-            // No watermarks are emitted for these: there is nothing to remember.
+            // These streams have no watermarks, so there is nothing to store.
             return NoteTimestampStatus.SUCCESS;
         }
         WriterRow known = stream.writers.get(writer);
@@ -106,7 +105,7 @@ final class Watermarks {
         return NoteTimestampStatus.SUCCESS;
     }
 
-    /** Whether some segment that is in both has a smaller offset in the first. */
+    /** Returns whether {@code position} has a lower offset than {@code known} in any common segment. */
     private static boolean isBehind(StreamCut position, StreamCut known) {
         return position.offsets().entrySet().stream()
                 .anyMatch(e -> e.getValue() < known.offsets().getOrDefault(e.getKey(), Long.MIN_VALUE));
@@ -125,7 +124,7 @@ final class Watermarks {
         c.reply(replyTo, RemoveWriterStatus.SUCCESS);
     }
 
-    /** Looks at the streams whose turn it is. Streams without notes cost nothing. */
+    /** Checks the streams that are due. Streams without writer timestamps are never visited. */
     void tick(Context c) {
         for (int looked = 0; looked < WRITERS_PER_TURN && !due.isEmpty() && !emission.isFull(); looked++) {
             Map.Entry<StreamName, Long> next = due.entrySet().iterator().next();
@@ -148,7 +147,7 @@ final class Watermarks {
     }
 
     private boolean isReady(StreamData stream) {
-        // A commit may have noted positions in epochs that it has not put into the history yet.
+        // A commit may have recorded positions in epochs that it has not logged yet.
         boolean arePositionsKnown = !(stream.work instanceof Work.Commit)
                 || stream.writers.values().stream().allMatch(w -> StreamCuts.isKnown(stream.graph, w.position()));
         return arePositionsKnown

@@ -10,7 +10,7 @@ import io.headrace.engine.streams.epochs.Transition;
 import java.util.List;
 import java.util.UUID;
 
-/** Unfinished work, stored until it is done. The step says what is to be done next. Steps are idempotent. */
+/** An operation in progress, persisted with its next step until it completes. Steps are idempotent. */
 sealed interface Work {
 
     /** Creates the segments of epoch 0 and the mark stream. */
@@ -18,9 +18,9 @@ sealed interface Work {
     record CreateStream() implements Work {}
 
     /**
-     * Puts a configuration in force.
+     * Applies a configuration.
      *
-     * @param configuration the new one
+     * @param configuration the new configuration
      */
     @TypeId(2)
     record UpdateStream(StreamConfiguration configuration) implements Work {}
@@ -29,11 +29,11 @@ sealed interface Work {
     @TypeId(3)
     record ResplitStream(Scale.Step step, StreamConfiguration configuration, Transition transition) implements Work {}
 
-    /** Checks that a cut lies within the data. */
+    /** Verifies that a cut is within the stream's data. */
     @TypeId(4)
     record VerifyCut(StreamCut cut) implements Work {}
 
-    /** Drops what lies before a cut that has become the head. */
+    /** Deletes the data before the new head. */
     @TypeId(5)
     record TruncateStream(StreamCut former, StreamCut cut) implements Work {}
 
@@ -51,9 +51,9 @@ sealed interface Work {
     /**
      * Makes transactions visible.
      *
-     * @param epoch of the transactions
-     * @param transactions in the order of their commits
-     * @param active number of the epoch that was current at the start
+     * @param epoch the transactions' epoch
+     * @param transactions the transaction IDs in commit order
+     * @param active the epoch that was current when the commit started
      */
     @TypeId(9)
     record Commit(TransactionCommit.Step step, int epoch, List<UUID> transactions, int active) implements Work {}
@@ -65,11 +65,11 @@ sealed interface Work {
     @TypeId(11)
     record UpdateGroup(ReaderGroupConfiguration configuration) implements Work {}
 
-    /** Ends subscriptions and seals the state stream, then deletes it. */
+    /** Unsubscribes a reader group, then seals and deletes its state stream. */
     @TypeId(12)
     record DeleteGroup(boolean sealed) implements Work {}
 
-    /** Removes whatever is left in a scope, then the scope. */
+    /** Deletes a scope's remaining contents, then the scope. */
     @TypeId(13)
     record DeleteScope() implements Work {}
 
@@ -80,22 +80,22 @@ sealed interface Work {
     record DeleteTable() implements Work {}
 
     /**
-     * Takes a mirrored stream to its next epoch.
+     * Advances a mirrored stream to its next epoch.
      *
-     * @param createdMillis when that was created at the source
+     * @param createdMillis the epoch's creation time at the source
      */
     @TypeId(16)
     record AdvanceStream(Scale.Step step, Transition transition, long createdMillis) implements Work {}
 
-    /** Drops the data of a segment that the source of a mirror has no more. */
+    /** Drops segment data that was truncated at the mirror's source. */
     @TypeId(17)
     record SkipData(long segmentId, long offset) implements Work {}
 
-    /** Lets the segments of a mirrored stream take all writers, and creates its mark stream unless the mirror has. */
+    /** Opens a mirrored stream's segments to all writers and creates the mark stream if it is missing. */
     @TypeId(18)
     record ReleaseStream() implements Work {}
 
-    /** What work is done on. There is never more than one work at a time on a subject. */
+    /** The target of a work item. At most one work item runs per subject. */
     sealed interface Subject {
         @TypeId(1)
         record OfStream(StreamName stream) implements Subject {}
@@ -112,7 +112,7 @@ sealed interface Work {
         /** A reader group whose subscriptions are being renewed. Not durable. */
         record OfSubscriptions(String scope, String group) implements Subject {}
 
-        /** A question that is put to segments; see {@link TimeQueries}. Not durable. */
+        /** A time query awaiting segment replies; see {@link TimeQueries}. Not durable. */
         record OfQuestion(long number) implements Subject {}
 
         @TypeId(2)

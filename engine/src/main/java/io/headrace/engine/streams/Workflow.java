@@ -4,12 +4,15 @@ package io.headrace.engine.streams;
 import io.headrace.engine.streams.Work.Subject;
 import java.util.List;
 
-/** How one kind of work is done, step by step. */
+/** Defines the steps for one type of work. */
 interface Workflow {
 
-    /** The calls of the current step. Without any the step is completed at once. */
+    /** Returns the calls of the current step. A step without calls completes immediately. */
     List<Call> calls(Subject subject, Context context);
 
-    /** All calls of the step have had their effect: log what follows, and begin the next step or end the work. */
+    /**
+     * Called when all calls of the step have taken effect. Logs the result, then starts the next step or completes the
+     * work.
+     */
     void completed(Subject subject, Answers answers, Context context);
 }

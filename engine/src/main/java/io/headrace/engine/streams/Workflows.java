@@ -31,20 +31,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the steps of unfinished work: makes the calls of a step, repeats those that are refused or stay unanswered, and
- * tells the {@link Workflow} when all of them have had their effect. Volatile: what is to be done stands in the state,
- * and a new owner begins the present step of each work anew.
+ * Runs workflow steps: sends the calls of a step, retries those that are rejected or time out, and notifies the
+ * {@link Workflow} once all have taken effect. Not persisted: pending work is stored in the state, and a new owner
+ * restarts the current step of each work item.
  */
 final class Workflows {
     private static final Logger LOG = LoggerFactory.getLogger(Workflows.class);
 
-    /** Calls of one run that wait for an answer at a time. */
+    /** Maximum number of in-flight calls per run. */
     private static final int WINDOW = 32;
 
-    /** Calls to one slot of segments that wait for an answer at a time. Each call carries the numbers of all. */
+    /** Maximum number of in-flight calls per segment slot. Each call carries the numbers of all of them. */
     static final int MAX_OPEN = 512;
 
-    /** Calls, for each rank, of runs that have given up their place: some 10 MB of heap. */
+    /** Maximum number of calls per rank in runs that have released their permit, about 10 MB of heap. */
     static final int MAX_HELD_UP = 10_000;
 
     private static final long FIRST_RETRY_MILLIS = 100;
@@ -78,34 +78,34 @@ final class Workflows {
         this.maxRuns = options.maxRuns();
     }
 
-    /** Says how one type of work is done. */
+    /** Registers the workflow for a work type. */
     void put(Class<? extends Work> type, Workflow workflow) {
         workflows.put(type, workflow);
     }
 
-    /** Says how work on one type of subject is done that is not in the state as such. */
+    /** Registers the workflow for a subject type that has no stored {@link Work}. */
     void putVolatile(Class<? extends Subject> type, Workflow workflow) {
         volatileWorkflows.put(type, workflow);
     }
 
-    /** Checks that there is a workflow for each type of work. */
+    /** Verifies that every work type has a workflow. */
     void check() {
         workflows.check();
     }
 
-    /** How the present work on a subject is done; null if there is none. */
+    /** Returns the workflow for a subject's current work, or null if none. */
     private @Nullable Workflow workflowOf(Subject subject, State state) {
         Work work = state.work(subject);
         return work == null ? volatileWorkflows.get(subject.getClass()) : workflows.get(work);
     }
 
-    /** Work waits only for work of lower ranks, here or in another partition, so there is no deadlock. */
+    /** Prevents deadlock: work waits only for work of a lower rank, in this or another partition. */
     private enum Rank {
-        /** Calls segments and nothing else. */
+        /** Calls only segments. */
         LEAF,
-        /** Has a mark stream. */
+        /** May wait for its mark stream. */
         STREAM,
-        /** Has a state stream. */
+        /** May wait for its state stream. */
         GROUP,
         SCOPE;
 
@@ -119,12 +119,15 @@ final class Workflows {
         }
     }
 
-    /** The places of one rank. If ranks shared places, work could take the last one from the work that it waits for. */
+    /**
+     * The concurrency permits of one rank. With a shared pool, work could hold the last permit that its dependency
+     * needs.
+     */
     private static final class Lane {
         final Set<Subject> waiting = new LinkedHashSet<>();
         int running;
 
-        /** Calls of runs that have given up their place. */
+        /** Number of calls in runs that have released their permit. */
         int heldUp;
     }
 
@@ -132,7 +135,7 @@ final class Workflows {
         return lanes.computeIfAbsent(Rank.of(subject), rank -> new Lane());
     }
 
-    /** One run of one step. */
+    /** One execution of a workflow step. */
     private static final class Run {
         final long id;
         final Subject subject;
@@ -141,9 +144,9 @@ final class Workflows {
         final List<@Nullable SegmentReply> replies;
         final boolean[] answered;
         final int[] attempts;
-        /** Numbers of the calls that have been made. */
+        /** The sequence numbers of the calls sent so far. */
         final long[] numbers;
-        /** When a call is made again unless it is answered; 0 as long as it has not been made. */
+        /** The retry time of each call, or 0 if the call has not been sent. */
         final long[] due;
 
         boolean hasPlace = true;
@@ -167,10 +170,10 @@ final class Workflows {
     }
 
     /**
-     * Takes over as owner {@code owner} of the partition.
+     * Initializes the runner for a new partition owner.
      *
-     * @param firstRun where the numbers of runs begin, so that answers to calls of a former owner are not taken for
-     *     answers to this one's
+     * @param firstRun the starting point for run IDs, chosen so that replies to a previous owner do not match this
+     *     owner's runs
      */
     void begin(long owner, long firstRun) {
         toSegments.begin(owner);
@@ -178,7 +181,7 @@ final class Workflows {
         lastRun = firstRun;
     }
 
-    /** Whether a call that has come to this partition is an unfinished one of its own. */
+    /** Returns whether an incoming call was sent by this partition and is still in flight. */
     boolean isOpen(CallStamp stamp, StreamCommand command) {
         return toStreams.isOpen(slotOf(command), stamp);
     }
@@ -191,7 +194,7 @@ final class Workflows {
         return Slots.of(command.segment());
     }
 
-    /** Begins the present step of the work on a subject, at the end of this turn. */
+    /** Schedules the subject's current step to start at the end of this turn. */
     void start(Subject subject) {
         if (!bySubject.containsKey(subject)) {
             laneOf(subject).waiting.add(subject);
@@ -202,7 +205,7 @@ final class Workflows {
         return bySubject.containsKey(subject) || laneOf(subject).waiting.contains(subject);
     }
 
-    /** Begins one step that waits; false if there is none, or too many run. */
+    /** Starts one pending step. Returns false if no step is pending or the concurrency limit is reached. */
     boolean runNext(Context context) {
         for (Lane lane : lanes.values()) {
             if (!lane.waiting.isEmpty() && lane.running < maxRuns) {
@@ -232,7 +235,7 @@ final class Workflows {
         send(run, context);
     }
 
-    /** The answer to a call has come, or the call was lost. */
+    /** Handles the reply to a call, or the loss of the call. */
     void callDone(CallDone done, Context context) {
         Run run = runs.get(done.run());
         if (run == null || done.call() >= run.answered.length || run.answered[done.call()]) {
@@ -277,8 +280,8 @@ final class Workflows {
     }
 
     /**
-     * Gives up the place of a run that repeats a call, so that others can begin: repeats may go on for as long as a
-     * partition cannot be reached. If too many calls are held up already, the run keeps its place.
+     * Releases the permit of a retrying run so that others can start, because retries continue as long as a partition
+     * is unreachable. The run keeps its permit if too many calls are already stalled.
      */
     private void giveWay(Run run) {
         Lane lane = laneOf(run.subject);
@@ -304,11 +307,16 @@ final class Workflows {
         run.nextDue = Math.min(run.nextDue, run.due[index]);
         if (attempts % 10 == 5 && context.now() >= nextWarning) {
             nextWarning = context.now() + MILLIS_PER_WARNING;
-            LOG.warn("{}: still refused, {} attempts: {} -> {}", run.subject, attempts, run.calls.get(index), reply);
+            LOG.warn(
+                    "Workflow call for {} is still failing after {} attempts: {} -> {}",
+                    run.subject,
+                    attempts,
+                    run.calls.get(index),
+                    reply);
         }
     }
 
-    /** Repeats calls that are due. */
+    /** Retries the calls that are due. */
     void tick(Context context) {
         for (Run run : runs.values()) {
             if (run.nextDue > context.now()) {
@@ -352,7 +360,7 @@ final class Workflows {
         int slot = slotOf(command);
         if (run.numbers[index] == 0) {
             if (toSegments.open(slot) >= MAX_OPEN) {
-                retryLater(run, index, "not sent: too many calls to this slot are unanswered", context);
+                retryLater(run, index, "not sent: too many in-flight calls to this slot", context);
                 return;
             }
             run.numbers[index] = toSegments.next(slot);

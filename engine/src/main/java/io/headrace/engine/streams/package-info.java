@@ -2,68 +2,68 @@
 
 /**
  * The {@code streams} state machine: scopes, streams, epochs, reader groups and key-value tables, and the workflows
- * that change them. Retention and watermarks are started by ticks. Runs on its partition's loop; talks to
- * {@code segments} partitions only through gated outputs. What others ask and hear is in {@code api}, the history of segments
- * in {@code epochs}.
+ * that change them. Ticks trigger retention and watermarks. Runs on the partition's event loop and calls
+ * {@code segments} partitions only through outputs that are held until the log commits. Commands and replies are in
+ * {@code api}, the segment history in {@code epochs}.
  *
- * <p>{@code StreamsMachine} executes commands. The durable state is {@code State}, made of {@code Row}s, which
- * {@code RowCodec} writes and reads. All of it is on the heap and in each snapshot.
+ * <p>{@code StreamsMachine} executes commands. The durable state is {@code State}, which consists of {@code Row}s
+ * serialized by {@code RowCodec}. The entire state is kept on the heap and written to every snapshot.
  *
- * <p><b>Workflows.</b> A change that needs segments or other partitions is a {@code Work}, stored as a row until it is
- * done. The {@code Workflow} of its kind ({@code StreamCreation}, {@code Scale}, {@code StreamUpdate},
- * {@code StreamTruncation}, {@code StreamEnd}, {@code TransactionCommit} and others) says which {@code Call}s a step
- * makes and what follows; {@code Workflows} makes them, and repeats them until they have had their effect. Callers wait
- * in {@code Waiters}.
+ * <p><b>Workflows.</b> A change that involves segments or other partitions is a {@code Work} item, stored as a row
+ * until it completes. Its {@code Workflow} ({@code StreamCreation}, {@code Scale}, {@code StreamUpdate},
+ * {@code StreamTruncation}, {@code StreamEnd}, {@code TransactionCommit} and others) defines the {@code Call}s of each
+ * step and selects the next step. {@code Workflows} sends the calls and retries them until they take effect. Callers
+ * wait in {@code Waiters}.
  *
- * <p><b>Scaling by load.</b> The owner of a segment with a scaling policy measures the write rate, and reports it every
- * two minutes. {@code ScaleRule} is a pure function from the current segments, policy, cold markers, load and time to a
- * decision; {@code ScaleLimits} has every threshold. A split or a merge is then the same work as a scaling by hand. The
- * same function answers over HTTP what would be done now. Decisions that had an effect are rows of the stream, with the
- * numbers behind them. A report may be lost, because the next one follows. Only a segment that falls silent reports
- * that once: so it is marked durably, and a new owner of the segment reports it again.
+ * <p><b>Auto-scaling.</b> The owner of a segment with a scaling policy measures the write rate and reports it every two
+ * minutes. {@code ScaleRule} is a pure function that maps the current segments, policy, cold markers, load and time to
+ * a decision; {@code ScaleLimits} holds the thresholds. Splits and merges use the same workflow as manual scaling. The
+ * HTTP gateway uses the same function to preview the next decision. Decisions that took effect are stored as rows,
+ * together with their inputs. A lost report is harmless because the next one replaces it. The exception is an idle
+ * segment, which is reported only once: it is therefore marked durably, and a new segment owner reports it again.
  *
- * <p><b>By the clock.</b> Streams with a retention policy are processed once a period, each at an offset that follows
- * from its name ({@code DueStreams}). So thousands of streams take turns, and a new owner goes on where the former one
- * was without any stored state. Idle streams cost nothing.
+ * <p><b>Periodic tasks.</b> Streams with a retention policy are processed once per period, each at an offset derived
+ * from its name ({@code DueStreams}). This spreads thousands of streams over the period and lets a new owner resume
+ * without stored state. Idle streams add no overhead.
  *
  * <ul>
- *   <li><b>Retention</b> asks a stream's segments for their lengths and keeps the answer as a sample. It truncates at
- *       an older sample, or at the lower bound of what subscribers still need: each reader group that subscribes, from
- *       where it begins to read. {@code RetentionChoice} and {@code LowerBound} are pure functions. It goes on when the
- *       stream is sealed.
- *   <li><b>A watermark</b> follows from the times that writers have noted ({@code WatermarkRule} and
- *       {@code UpperBound}, pure functions). It is logged with the offset where the mark stream ended, then appended at
- *       that offset. The offset is also the writer's number, which identifies a repeat after a lost answer. Then the
- *       revision mark of the mark stream moves to the watermark before. Mark streams keep two days, and at most 64 MiB.
+ *   <li><b>Retention</b> fetches the segment lengths of a stream and stores them as a sample. It truncates at an older
+ *       sample, or at the lower bound of the subscriber positions. A subscribed reader group retains data from its
+ *       start position onwards. {@code RetentionChoice} and {@code LowerBound} are pure functions. Retention also
+ *       applies to sealed streams.
+ *   <li><b>Watermarks</b> are computed from the timestamps that writers report ({@code WatermarkRule} and
+ *       {@code UpperBound}, both pure functions). A watermark is logged with the end offset of the mark stream, then
+ *       appended at that offset. The offset also serves as the writer's event number, which deduplicates a retry after
+ *       a lost reply. The revision mark of the mark stream then advances to the previous watermark. Mark streams retain
+ *       two days of watermarks, up to 64 MiB.
  * </ul>
  *
- * <p><b>Times.</b> {@code TimeQueries} makes a stream cut of a time, by asking the segments of that time when their
- * data came.
+ * <p><b>Time queries.</b> {@code TimeQueries} converts a timestamp to a stream cut by looking up the write times in the
+ * segments that were active at that time.
  *
- * <p><b>Transactions.</b> A request for the state of a transaction that is being committed waits, for a second at most.
- * The protocol has no other way to tell the outcome, a commit takes milliseconds, and clients that ask again and again
- * would cost more than the commits. The answer comes once the outcome is durable, not as soon as the merges are:
- * otherwise a new owner could say "committing" after "committed".
+ * <p><b>Transactions.</b> A status request for a committing transaction waits for up to one second. The protocol has no
+ * other way to report the outcome, a commit takes milliseconds, and repeated polling would cost more than the commits.
+ * The reply is sent once the outcome, and not just the merges, is durable: otherwise a new owner could report
+ * "committing" after "committed".
  *
- * <p><b>Prepared transactions</b> ({@code PreparedTransactions}) are for jobs that must commit what they have written before a
- * checkpoint, however long they are away. Their owner commits them together under a number, which the stream remembers. So a job
- * that repeats a checkpoint, with the same transactions or with others, commits it once.
+ * <p><b>Prepared transactions</b> ({@code PreparedTransactions}) serve jobs that must commit the events written before
+ * a checkpoint, even after a long outage. The transaction owner commits them atomically under a commit number, which
+ * the stream records. A job that replays a checkpoint therefore commits it only once, even with different transactions.
  *
- * <p><b>Key-value tables.</b> A key-value table is a row and a fixed number of table segments. A table that is created
- * again under an old name gets segments with new numbers, so a client that still has the old one open cannot write into
- * the new one.
+ * <p><b>Key-value tables.</b> A key-value table consists of a row and a fixed number of table segments. A recreated
+ * table gets new segment numbers, so a client that still has the old table open cannot write to the new one.
  *
- * <p><b>Mirrored streams</b> repeat what happens to a stream of another store ({@code Mirroring}). A mirror sends the steps
- * that have been made there, one at a time and any number of times. The epochs and the ids of segments are those of the
- * source, so its stream cuts, positions and pointers are valid here. Until the release nobody else may change such a stream,
- * and neither scaling by load nor retention nor watermarks do. The release begins with the segments; what the stream then
- * does by itself goes on from the state that was copied.
+ * <p><b>Mirrored streams</b> replicate a stream from another store ({@code Mirroring}). A mirror sends the source's
+ * changes as idempotent steps, one at a time. Epochs and segment IDs match the source, so its stream cuts, positions
+ * and event pointers are valid on the target. Until the stream is released, only the mirror may change it, and
+ * auto-scaling, retention and watermarks are suspended. The segments are released first; the suspended tasks then
+ * resume from the copied state.
  *
- * <p><b>Memory.</b> The metadata of streams may take half of the heap, over all {@code streams} partitions
- * ({@code HeapQuota}). From four fifths of that on nothing new is created. At the bound nothing existing grows either:
- * transactions, scaling and larger settings are refused. Requests that free memory are always served, and work that has
- * begun is completed. The size is counted as rows come and go: eight bytes of heap for each byte of their durable form
- * ({@code StateSize}).
+ * <p><b>Memory.</b> Stream metadata may use half of the heap, summed over all {@code streams} partitions
+ * ({@code HeapQuota}). At 80% of that limit, new resources are rejected. At the limit, existing resources cannot grow
+ * either: transactions, scaling and larger configurations are rejected. Requests that free memory are always accepted,
+ * and work in progress is completed. Usage is updated as rows are added and removed, estimated at eight heap bytes per
+ * serialized byte ({@code StateSize}).
  */
 @NullMarked
 package io.headrace.engine.streams;

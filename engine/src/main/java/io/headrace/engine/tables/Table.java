@@ -18,21 +18,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one table. Its length and its number of entries are fields; the entries are in two maps of the partition's
- * keyed state. The first has the version and value of each key. The second has the key of each version; only tables with
- * keys of any length have it. {@link #apply} is the only way to change any of this, and reads neither map.
+ * The state of one table. Entries are stored in two maps of the partition's keyed state: one from key to version and
+ * value, and, for tables with variable-length keys, one from version to key. The length and entry count are fields.
+ * Only {@link #apply} changes this state, and it reads neither map.
  *
- * <p>A version is the position that the entry would have if all changes were written one after the other. So versions
- * grow within a table, and none comes twice.
+ * <p>A version is the position that the entry would have if all changes were written sequentially, so versions are
+ * strictly increasing within a table.
  */
 public final class Table {
-    /** Largest key, in bytes. */
+    /** Maximum key size, in bytes. */
     public static final int MAX_KEY_BYTES = 8192;
 
-    /** Largest entry with its overhead, in bytes. */
+    /** Maximum entry size including overhead, in bytes. */
     public static final int MAX_ENTRY_BYTES = 1 << 20;
 
-    /** Bytes that an entry counts in addition to its key and value. */
+    /** Per-entry overhead added to the key and value size, in bytes. */
     public static final int ENTRY_OVERHEAD = 17;
 
     private final KeyedState state;
@@ -44,14 +44,14 @@ public final class Table {
     private long length;
     private long count;
 
-    /** The beginning of a value that the next record completes; null between batches. */
+    /** A partial value to be completed by the next record; null between batches. */
     private @Nullable ByteBuf part;
 
     /**
-     * An empty table.
+     * Creates an empty table.
      *
-     * @param id unique in the partition, for all time
-     * @param keyLength of all keys, in bytes; 0 for keys of any length
+     * @param id the table ID, unique within the partition and never reused
+     * @param keyLength the fixed key length in bytes, or 0 for variable-length keys
      */
     public Table(KeyedState state, long id, int keyLength) {
         this.state = state;
@@ -61,7 +61,7 @@ public final class Table {
         this.changes = keyLength == 0 ? state.map(changesOf(id)) : null;
     }
 
-    /** A table from a snapshot, whose entries are in the keyed state already. */
+    /** Restores a table from a snapshot. Its entries must already be in the keyed state. */
     public static Table restored(KeyedState state, long id, int keyLength, long length, long count) {
         Table table = new Table(state, id, keyLength);
         table.length = length;
@@ -78,10 +78,11 @@ public final class Table {
     }
 
     /**
-     * Executes a command. Its changes are passed to {@code log}, which also applies them.
+     * Executes a command. Changes are passed to {@code log}, which also applies them.
      *
-     * @throws NotInMemory before anything was logged; the command is to be executed again when the rows are there
-     * @throws LongWalk if a walk has met many removed entries and no others; {@link #rest} is to be executed in another turn
+     * @throws NotInMemory before any record is logged; re-execute the command once the rows are loaded
+     * @throws LongWalk if a scan reached the tombstone limit without finding an entry; execute the command returned by
+     *     {@link #rest} in another turn
      */
     public TableReply execute(TableCommand command, long now, Consumer<LogRecord> log) {
         if (command instanceof TableCommand.Put put) {
@@ -100,8 +101,8 @@ public final class Table {
     }
 
     /**
-     * The rest of a command that has thrown {@link LongWalk}, to be executed in its place. The command cannot be answered
-     * yet, because clients take a page without entries for the end of the table.
+     * Returns the continuation of a command that threw {@link LongWalk}. No reply can be sent yet, because clients
+     * treat an empty page as the end of the table.
      */
     public TableCommand rest(TableCommand command, LongWalk end) {
         return TableReads.rest(this, command, end.key());
@@ -111,33 +112,33 @@ public final class Table {
         return id;
     }
 
-    /** Length of all keys, in bytes; 0 for keys of any length. */
+    /** Returns the fixed key length in bytes, or 0 for variable-length keys. */
     public int keyLength() {
         return keyLength;
     }
 
-    /** Position of the next entry. */
+    /** Returns the position of the next entry. */
     public long length() {
         return length;
     }
 
-    /** Number of keys. */
+    /** Returns the number of keys. */
     public long count() {
         return count;
     }
 
-    /** Version of a key, or {@link TableKey#ABSENT}. */
+    /** Returns the key's version, or {@link TableKey#ABSENT}. */
     long versionOf(byte[] key) {
         byte[] stored = entries.head(key, Long.BYTES);
         return stored == null ? TableKey.ABSENT : version(stored);
     }
 
-    /** Called when one version is not in memory: asks for the versions of all keys, so that they are fetched together. */
+    /** Extends a cache miss to the versions of all given keys, so that they are loaded together. */
     NotInMemory missing(Collection<byte[]> keys, NotInMemory one) {
         return missing(keys, Long.BYTES, one);
     }
 
-    /** Called when one entry is not in memory: asks for the entries of all keys, so that they are fetched together. */
+    /** Extends a cache miss to the entries of all given keys, so that they are loaded together. */
     NotInMemory missingEntries(Collection<byte[]> keys, NotInMemory one) {
         return missing(keys, Integer.MAX_VALUE, one);
     }
@@ -157,12 +158,12 @@ public final class Table {
         return stored == null ? null : entry(key, stored);
     }
 
-    /** Walks up the keys; {@link #entry} decodes the rows. */
+    /** Scans in ascending key order. Use {@link #entry} to decode the rows. */
     ByteScan scan(byte[] from) {
         return entries.scan(from, TableReads.MAX_REMOVED);
     }
 
-    /** Walks up the versions, each with its key; null if the table does not keep them. */
+    /** Scans the version-to-key index in ascending order. Returns null if the table has no such index. */
     @Nullable
     ByteScan scanChanges(long from) {
         return changes == null ? null : changes.scan(number(from), TableReads.MAX_REMOVED);
@@ -174,7 +175,7 @@ public final class Table {
         return new TableEntry(Unpooled.wrappedBuffer(key), version(stored), value);
     }
 
-    /** Decodes a version, which stands in front of a stored value or is the key of a change. */
+    /** Decodes the version from a stored value's prefix or from a key of the change index. */
     static long version(byte[] stored) {
         return ByteBuffer.wrap(stored).getLong();
     }
@@ -183,12 +184,12 @@ public final class Table {
         return ByteBuffer.allocate(Long.BYTES).putLong(version).array();
     }
 
-    /** By how much an entry advances the position of the next one. */
+    /** Returns the number of bytes by which an entry advances the table position. */
     static int bytes(int key, int value) {
         return ENTRY_OVERHEAD + key + value;
     }
 
-    /** Applies a record, whose header has been read from {@code body} already. */
+    /** Applies a record whose header has already been read from {@code body}. */
     public void apply(int type, ByteBuf body) {
         switch (type) {
             case TableRecord.PUT -> put(body);
@@ -197,8 +198,7 @@ public final class Table {
                 part = part == null ? more : Unpooled.wrappedBuffer(part, more);
             }
             case TableRecord.REMOVE -> remove(body);
-            default ->
-                throw new LogException(LogException.Kind.CORRUPT, "a record of type " + type + " is none of a table");
+            default -> throw new LogException(LogException.Kind.CORRUPT, "unknown table record type " + type);
         }
     }
 
@@ -218,8 +218,8 @@ public final class Table {
     }
 
     /**
-     * Encodes a version and a value for storage. The value has the parts of earlier records and {@code rest} bytes of this
-     * one.
+     * Encodes a version and value for storage. The value consists of the parts from earlier records followed by
+     * {@code rest} bytes from this record.
      */
     private byte[] stored(long version, int rest, ByteBuf in) {
         ByteBuf before = part == null ? Unpooled.EMPTY_BUFFER : part;
@@ -255,7 +255,7 @@ public final class Table {
         }
     }
 
-    /** Drops the entries, because the table is gone. */
+    /** Drops all entries when the table is deleted. */
     public void drop() {
         state.drop(entriesOf(id));
         if (changes != null) {

@@ -5,56 +5,56 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 
 /**
- * The commands to a table segment that exists. Keys and values are read during the call only. Any command may be answered by
- * {@link TableReply.BadArgument}; then nothing has changed.
+ * Commands for an existing table segment. Keys and values are read only during the call. Any command may be rejected
+ * with {@link TableReply.BadArgument}, in which case the table is unchanged.
  */
 public sealed interface TableCommand {
 
-    /** Sets no condition on the length of the table. */
+    /** Disables the table length condition. */
     long ANY_LENGTH = -1;
 
-    /** A command that changes the table. It is executed completely or not at all, and never on a sealed table. */
+    /** A command that modifies the table atomically. Never executed on a sealed table. */
     sealed interface Change extends TableCommand {
-        /** The table's length must be this, or {@link #ANY_LENGTH}. */
+        /** Returns the required table length, or {@link #ANY_LENGTH}. */
         long expectedLength();
     }
 
     /**
-     * Stores entries, each under its condition. If a key is there more than once, all its conditions apply to its version
-     * before the command, and the last value stays. Answered by {@link TableReply.Stored}.
+     * Stores entries, each with its own version condition. For duplicate keys, all conditions are checked against the
+     * version before the command, and the last value wins. The reply is {@link TableReply.Stored}.
      */
     record Put(List<TableEntry> entries, long expectedLength) implements Change {}
 
     /**
-     * Removes keys, each under its condition; an absent key without a condition is skipped. Answered by
-     * {@link TableReply.Removed}.
+     * Removes keys, each with its own version condition. Unconditional removal of an absent key is a no-op. The reply
+     * is {@link TableReply.Removed}.
      */
     record Remove(List<TableKey> keys, long expectedLength) implements Change {}
 
-    /** Answered by {@link TableReply.Entries}. */
+    /** Reads the given keys. The reply is {@link TableReply.Entries}. */
     record Get(List<ByteBuf> keys) implements TableCommand {}
 
     /**
-     * Walks through the table in ascending order of keys, a page at a time, while it may change. Answered by {@link
-     * TableReply.Page}.
+     * Reads one page in ascending key order. The table may change between pages. The reply is {@link TableReply.Page}.
      *
-     * @param withValues whether to give values too
-     * @param token of the page before; empty to begin, and always for a table with keys of fixed length
-     * @param from first key, inclusive; empty if open; only for keys of fixed length
-     * @param to last key, inclusive; likewise
-     * @param limit most entries in the page; it may have fewer. 0 and less give an empty page
+     * @param withValues whether to include values
+     * @param token the previous page's continuation token; empty for the first page, and always empty for fixed-length
+     *     keys
+     * @param from the first key (inclusive), or empty for no lower bound; fixed-length keys only
+     * @param to the last key (inclusive), or empty for no upper bound; fixed-length keys only
+     * @param limit the maximum number of entries; 0 or less returns an empty page
      */
     record ReadPage(boolean withValues, ByteBuf token, ByteBuf from, ByteBuf to, int limit) implements TableCommand {}
 
     /**
-     * Gives the entries that were stored at or after a position and still exist, in the order in which they were stored.
-     * Only for tables with keys of any length. Answered by {@link TableReply.Changes}.
+     * Reads the live entries stored at or after a position, in write order. Supported only for variable-length keys.
+     * The reply is {@link TableReply.Changes}.
      *
-     * @param from 0 to the length of the table
-     * @param limit as in {@link ReadPage}
+     * @param from the start position, between 0 and the table length
+     * @param limit see {@link ReadPage}
      */
     record ReadChanges(long from, int limit) implements TableCommand {}
 
-    /** Answered by {@link TableReply.Info}. */
+    /** Reads the table's metadata. The reply is {@link TableReply.Info}. */
     record GetInfo() implements TableCommand {}
 }

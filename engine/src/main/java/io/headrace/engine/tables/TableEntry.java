@@ -5,11 +5,11 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 
 /**
- * A key with its value.
+ * A versioned key-value pair.
  *
- * @param version in a command, the condition as in {@link TableKey}; in a reply, the version of the entry, 0 or more, or
- *     {@link TableKey#ABSENT}
- * @param value in a reply, the table's own memory, which never changes: it must not be written to or released
+ * @param version in a command, the version condition (see {@link TableKey}); in a reply, the entry's non-negative
+ *     version or {@link TableKey#ABSENT}
+ * @param value in a reply, a view of the table's immutable memory, which must not be modified or released
  */
 public record TableEntry(ByteBuf key, long version, ByteBuf value) {
 

@@ -5,15 +5,15 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 
 /**
- * A key with the condition of a command on its version.
+ * A key with a version condition.
  *
- * @param version the version that the key must have, or one of the constants
+ * @param version the expected version, {@link #ANY_VERSION} or {@link #ABSENT}
  */
 public record TableKey(ByteBuf key, long version) {
-    /** No condition. */
+    /** Matches any version. */
     public static final long ANY_VERSION = Long.MIN_VALUE;
 
-    /** Version of a key that is not there. */
+    /** The version of a key that does not exist. */
     public static final long ABSENT = -1;
 
     @Override

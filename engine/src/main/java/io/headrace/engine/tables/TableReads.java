@@ -12,27 +12,29 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Executes commands that only read a table. Every reply is bounded in entries and in bytes, whatever was asked for. */
+/**
+ * Executes read-only table commands. Replies are bounded in entry count and size, regardless of the requested limit.
+ */
 final class TableReads {
-    /** Most entries of a page. */
+    /** Maximum number of entries per page. */
     static final int MAX_PAGE_ENTRIES = 1000;
 
-    /** A page ends with the entry that takes it to this many bytes. */
+    /** A page ends once it reaches this many bytes. */
     static final int MAX_PAGE_BYTES = 2 << 20;
 
-    /** Most removed entries that a walk passes over in one turn. */
+    /** Maximum number of tombstones that a scan skips in one turn. */
     static final int MAX_REMOVED = 10_000;
 
     /**
-     * Largest reply to a {@link TableCommand.Get}, in bytes: what fits into a frame of the wire protocol beside the longest
-     * name of a segment. Clients ask for 15 keys at a time, for which it is always enough.
+     * Maximum size of a {@link TableCommand.Get} reply, in bytes, chosen to fit in a wire protocol frame together with
+     * the longest segment name. Clients request 15 keys at a time, which always fit.
      */
     static final int MAX_REPLY_BYTES = 16_700_000;
 
-    /** Bytes that an entry of a reply counts in addition to its key and value. */
+    /** Per-entry overhead in a reply, in bytes. */
     private static final int REPLY_OVERHEAD = 24;
 
-    /** Version of the token format: {@code u8 version | i64 id of the table | last key of the page before}. */
+    /** Version of the token format: {@code u8 version | i64 table ID | last key of the previous page}. */
     private static final int TOKEN_VERSION = 1;
 
     private static final int TOKEN_BYTES = 1 + Long.BYTES;
@@ -42,8 +44,8 @@ final class TableReads {
     static TableReply get(Table table, TableCommand.Get command) {
         List<ByteBuf> keys = command.keys();
         if (keys.size() > TableUpdates.MAX_KEYS) {
-            return new TableReply.BadArgument(
-                    "a command has at most " + TableUpdates.MAX_KEYS + " keys, not " + keys.size() + "; send several");
+            return new TableReply.BadArgument("request must have at most " + TableUpdates.MAX_KEYS + " keys, got "
+                    + keys.size() + "; split it into several requests");
         }
         List<TableEntry> entries = new ArrayList<>(keys.size());
         long bytes = 0;
@@ -65,8 +67,8 @@ final class TableReads {
             }
             bytes += bytes(entry);
             if (bytes > MAX_REPLY_BYTES) {
-                return new TableReply.BadArgument("the values have more than " + MAX_REPLY_BYTES
-                        + " bytes together; ask for fewer keys at a time");
+                return new TableReply.BadArgument(
+                        "total value size exceeds " + MAX_REPLY_BYTES + " bytes; request fewer keys at a time");
             }
             entries.add(entry);
         }
@@ -78,13 +80,15 @@ final class TableReads {
         ByteBuf token = command.token();
         if (fixed && token.isReadable()) {
             return new TableReply.BadArgument(
-                    "keys of this table have a fixed length: go on from the key after the last, without a token");
+                    "continuation tokens are not supported for fixed-length keys; resume after the last"
+                            + " returned key instead");
         }
         if (!fixed && (command.from().isReadable() || command.to().isReadable())) {
-            return new TableReply.BadArgument("keys of this table have no fixed length: read all, without bounds");
+            return new TableReply.BadArgument("key ranges are not supported for variable-length keys; omit the bounds");
         }
         if (token.isReadable() && !isToken(table, token)) {
-            return new TableReply.BadArgument("the token does not belong to this table; start again without a token");
+            return new TableReply.BadArgument(
+                    "continuation token does not belong to this table; restart without a token");
         }
         byte[] from = token.isReadable() ? after(key(token)) : ByteBufUtil.getBytes(command.from());
         byte[] to = ByteBufUtil.getBytes(command.to());
@@ -112,7 +116,7 @@ final class TableReads {
         return new TableReply.Page(entries, next);
     }
 
-    /** Ends a page early at a row that is not in memory, or at the bound of a turn, but never an empty page. */
+    /** A cache miss or the tombstone limit may end a page early, but only if the page is not empty. */
     private static void endShort(List<TableEntry> entries, RuntimeException end) {
         if (entries.isEmpty()) {
             throw end;
@@ -132,7 +136,7 @@ final class TableReads {
         return ByteBufUtil.getBytes(token, token.readerIndex() + TOKEN_BYTES, token.readableBytes() - TOKEN_BYTES);
     }
 
-    /** The least key above another one. */
+    /** Returns the smallest key greater than the given key. */
     private static byte[] after(byte[] key) {
         return Arrays.copyOf(key, key.length + 1);
     }
@@ -144,9 +148,9 @@ final class TableReads {
     }
 
     /**
-     * The command that continues a walk which has found nothing yet.
+     * Returns a command that resumes a scan that has not found any entries yet.
      *
-     * @param passed key of the last row that it has passed over
+     * @param passed the last skipped key
      */
     static TableCommand rest(Table table, TableCommand walk, byte[] passed) {
         if (walk instanceof TableCommand.ReadChanges read) {
@@ -160,7 +164,7 @@ final class TableReads {
                     read.to(),
                     read.limit());
         }
-        throw new IllegalArgumentException("no walk is made for a " + walk.getClass());
+        throw new IllegalArgumentException("not a scan command: " + walk.getClass());
     }
 
     static TableReply changes(Table table, TableCommand.ReadChanges command) {
@@ -171,7 +175,7 @@ final class TableReads {
         try (scan) {
             if (command.from() < 0 || command.from() > table.length()) {
                 return new TableReply.BadArgument(
-                        "position " + command.from() + " is not within 0 and " + table.length());
+                        "position must be between 0 and " + table.length() + ", got " + command.from());
             }
             return changes(table, command.from(), Math.min(command.limit(), MAX_PAGE_ENTRIES), scan);
         }
@@ -204,7 +208,8 @@ final class TableReads {
     }
 
     /**
-     * The entry that a walk through the changes stands on. If it is not in memory, those that follow are fetched with it.
+     * Returns the entry at the current position of a change scan. On a cache miss, the following entries are loaded
+     * with it.
      */
     private static @Nullable TableEntry changed(Table table, ByteScan scan, int most) {
         try {
@@ -216,7 +221,7 @@ final class TableReads {
                     keys.add(scan.value());
                 } while (keys.size() < most && scan.next());
             } catch (NotInMemory | LongWalk end) {
-                // those that were found will do
+                // Load only the keys collected so far.
             }
             throw table.missingEntries(keys, one);
         }

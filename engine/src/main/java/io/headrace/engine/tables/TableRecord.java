@@ -7,13 +7,13 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 
 /**
- * The records of tables. Durable format: each body starts with
- * {@code u8 version | i64 segment id | i64 time in milliseconds since the Unix epoch}; each kind describes what follows;
- * numbers are big-endian. Type numbers and header are shared with the other records of a {@code segments} partition. A
- * record carries the previous version of each key that it changes, so that it can be applied without reading the table.
+ * Log records for tables. Each body starts with {@code u8 version | i64 segment id | i64 time in milliseconds since the
+ * Unix epoch}, followed by the fields documented on each type. Numbers are big-endian. The type IDs and header are
+ * shared with the other records of a {@code segments} partition. A record includes the previous version of each changed
+ * key, so that it can be applied without reading the table.
  *
- * <p>The position of an entry is its version. An entry advances the position by {@value Table#ENTRY_OVERHEAD} bytes and the
- * length of its key and value, a removal by the same without a value.
+ * <p>An entry's version is its position. A put advances the position by {@value Table#ENTRY_OVERHEAD} bytes plus the
+ * key and value lengths, and a removal by the same overhead plus the key length.
  */
 public sealed interface TableRecord extends LogRecord {
     int PUT = 21;
@@ -23,15 +23,15 @@ public sealed interface TableRecord extends LogRecord {
     int VERSION = 1;
     int HEADER_BYTES = 1 + Long.BYTES + Long.BYTES;
 
-    /** Bytes of a {@link Put} or {@link Remove} before its first key. */
+    /** Size of a {@link Put} or {@link Remove} up to its first key, in bytes. */
     int LIST_BYTES = HEADER_BYTES + Long.BYTES + Integer.BYTES;
 
-    /** Number of the table's segment. */
+    /** Returns the ID of the table segment. */
     long segment();
 
     long time();
 
-    /** Writes what follows the header. */
+    /** Writes the fields that follow the header. */
     void writeRest(ByteBuf out);
 
     @Override
@@ -45,14 +45,14 @@ public sealed interface TableRecord extends LogRecord {
     }
 
     /**
-     * Entries are stored: {@code i64 position of the first | i32 count |} for each {@code i64 version that the key had,
-     * or -1 | u16 key length | i32 value length | key | value}. If parts came before, they are the beginning of the
-     * first value, and its length here is that of the rest.
+     * Stores entries. Layout: {@code i64 first position | i32 count}, then per entry {@code i64 previous version or -1
+     * | u16 key length | i32 value length | key | value}. Any preceding {@link PutPart} records hold the start of the
+     * first value, whose length here covers only the remainder.
      */
     record Put(long segment, long time, long position, List<Stored> entries) implements TableRecord {
         static final int MAX_ENTRY_BYTES = Frame.MAX_RECORD_BYTES - LIST_BYTES;
 
-        /** An entry; {@code previous} is the version that the key had, or {@link TableKey#ABSENT}. */
+        /** A stored entry. {@code previous} is the key's previous version, or {@link TableKey#ABSENT}. */
         public record Stored(long previous, ByteBuf key, ByteBuf value) {
             int size() {
                 return 14 + key.readableBytes() + value.readableBytes();
@@ -82,7 +82,7 @@ public sealed interface TableRecord extends LogRecord {
         }
     }
 
-    /** The beginning of a value too large for one record: {@code bytes to the end of the record}. */
+    /** The leading part of a value that is too large for one record. The value bytes fill the rest of the record. */
     record PutPart(long segment, long time, ByteBuf bytes) implements TableRecord {
         @Override
         public int type() {
@@ -101,13 +101,13 @@ public sealed interface TableRecord extends LogRecord {
     }
 
     /**
-     * Keys that were there are removed: {@code i64 position of the first | i32 count |} for each {@code i64 version that
-     * the key had | u16 key length | key}.
+     * Removes existing keys. Layout: {@code i64 first position | i32 count}, then per key
+     * {@code i64 previous version | u16 key length | key}.
      */
     record Remove(long segment, long time, long position, List<Removed> keys) implements TableRecord {
         static final int MAX_KEY_BYTES = Frame.MAX_RECORD_BYTES - LIST_BYTES;
 
-        /** A key with the version that it had. */
+        /** A removed key and its previous version. */
         public record Removed(long previous, ByteBuf key) {
             int size() {
                 return 10 + key.readableBytes();

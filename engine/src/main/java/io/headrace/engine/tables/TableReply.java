@@ -8,64 +8,64 @@ import java.util.List;
 public sealed interface TableReply {
 
     /**
-     * Answers {@link TableCommand.Put}.
+     * The reply to {@link TableCommand.Put}.
      *
-     * @param versions one for each entry, in the order of the command
+     * @param versions the new version of each entry, in command order
      */
     record Stored(List<Long> versions) implements TableReply {}
 
-    /** Answers {@link TableCommand.Remove}. */
+    /** The reply to {@link TableCommand.Remove}. */
     record Removed() implements TableReply {
         static final Removed INSTANCE = new Removed();
     }
 
     /**
-     * Answers {@link TableCommand.Get}.
+     * The reply to {@link TableCommand.Get}.
      *
-     * @param entries one for each key, in the order of the command; absent ones with an empty value
+     * @param entries one entry per key, in command order; absent keys have an empty value
      */
     record Entries(List<TableEntry> entries) implements TableReply {}
 
     /**
-     * Answers {@link TableCommand.ReadPage}.
+     * The reply to {@link TableCommand.ReadPage}.
      *
-     * @param entries without values if none were asked for; an empty list is the end
-     * @param token leads to the next page; empty at the end
+     * @param entries the entries, with values only if requested; an empty list marks the end
+     * @param token the continuation token for the next page; empty at the end
      */
     record Page(List<TableEntry> entries, ByteBuf token) implements TableReply {}
 
     /**
-     * Answers {@link TableCommand.ReadChanges}.
+     * The reply to {@link TableCommand.ReadChanges}.
      *
-     * @param next position from which to continue; 0 if nothing was found, as clients expect it
+     * @param next the position to resume from, or 0 if no entries were found, as clients expect
      */
     record Changes(List<TableEntry> entries, boolean reachedEnd, long next) implements TableReply {}
 
     /**
-     * Answers {@link TableCommand.GetInfo}.
+     * The reply to {@link TableCommand.GetInfo}.
      *
-     * @param length grows with each change: the position that the next entry gets
-     * @param entries number of keys
-     * @param keyLength of all keys, in bytes; 0 for keys of any length
+     * @param length the position of the next entry, which increases with each change
+     * @param entries the number of keys
+     * @param keyLength the fixed key length in bytes, or 0 for variable-length keys
      */
     record Info(long length, long entries, int keyLength) implements TableReply {}
 
-    /** The command was not executed; nothing has changed. */
+    /** The command was rejected and the table is unchanged. */
     sealed interface Refusal extends TableReply {}
 
-    /** The table was to be deleted only if it is empty, and it has entries. */
+    /** A conditional delete failed because the table is not empty. */
     record NotEmpty() implements Refusal {}
 
-    /** A key that must have a certain version is absent. */
+    /** A key with an expected version does not exist. */
     record NoSuchKey() implements Refusal {}
 
-    /** A key has another version than it must have, or exists although it must be absent. */
+    /** A key's version does not match the expected version, or the key exists but was expected to be absent. */
     record OtherVersion() implements Refusal {}
 
     /**
-     * The table's length is not the expected one.
+     * The table length does not match the expected length.
      *
-     * @param length the present one
+     * @param length the actual length
      */
     record OtherLength(long length) implements Refusal {}
 
@@ -75,7 +75,7 @@ public sealed interface TableReply {
     /**
      * The command is invalid.
      *
-     * @param message what was wrong and what to do, for people
+     * @param message a human-readable description of the problem and its remedy
      */
     record BadArgument(String message) implements Refusal {}
 }

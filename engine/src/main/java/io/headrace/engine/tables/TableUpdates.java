@@ -14,19 +14,16 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Executes one command that changes a table: checks all keys first, then logs the whole change in as few records as frames
- * allow.
- */
+/** Executes one table update: validates all keys, then logs the change in as few records as the frame size allows. */
 final class TableUpdates {
-    /** Most keys in one command; clients send at most 256. It bounds the time that one command takes. */
+    /** Maximum number of keys per command, which bounds execution time. Clients send at most 256. */
     static final int MAX_KEYS = 4096;
 
     private final Table table;
     private final long now;
     private final Consumer<LogRecord> log;
 
-    /** Version of each key of the command at the moment when the present entry takes effect. */
+    /** The version of each key in the command, as of the entry being processed. */
     private final Map<byte[], Long> versions = new TreeMap<>(Arrays::compareUnsigned);
 
     TableUpdates(Table table, long now, Consumer<LogRecord> log) {
@@ -80,8 +77,8 @@ final class TableUpdates {
 
     private @Nullable TableReply refusal(TableCommand.Change command, int keys) {
         if (keys > MAX_KEYS) {
-            return new TableReply.BadArgument(
-                    "a command has at most " + MAX_KEYS + " keys, not " + keys + "; send several");
+            return new TableReply.BadArgument("request must have at most " + MAX_KEYS + " keys, got " + keys
+                    + "; split it into several requests");
         }
         long expected = command.expectedLength();
         return expected == TableCommand.ANY_LENGTH || expected == table.length()
@@ -92,15 +89,15 @@ final class TableUpdates {
     private @Nullable TableReply malformed(TableEntry entry) {
         int bytes = Table.bytes(entry.key().readableBytes(), entry.value().readableBytes());
         if (bytes > Table.MAX_ENTRY_BYTES) {
-            return new TableReply.BadArgument("an entry has at most " + Table.MAX_ENTRY_BYTES + " bytes with "
-                    + Table.ENTRY_OVERHEAD + " of overhead, not " + bytes);
+            return new TableReply.BadArgument("entry size must be at most " + Table.MAX_ENTRY_BYTES
+                    + " bytes including " + Table.ENTRY_OVERHEAD + " bytes of overhead, got " + bytes);
         }
         return malformed(entry.key(), entry.version());
     }
 
     private @Nullable TableReply malformed(ByteBuf key, long condition) {
         if (condition < TableKey.ABSENT && condition != TableKey.ANY_VERSION) {
-            return new TableReply.BadArgument(condition + " is not a version");
+            return new TableReply.BadArgument("invalid key version " + condition);
         }
         return wrongLength(table, key);
     }
@@ -111,14 +108,15 @@ final class TableUpdates {
             return length == table.keyLength()
                     ? null
                     : new TableReply.BadArgument(
-                            "keys of this table have " + table.keyLength() + " bytes, not " + length);
+                            "key length must be " + table.keyLength() + " bytes for this table, got " + length);
         }
         return length > 0 && length <= Table.MAX_KEY_BYTES
                 ? null
-                : new TableReply.BadArgument("a key has 1 to " + Table.MAX_KEY_BYTES + " bytes, not " + length);
+                : new TableReply.BadArgument(
+                        "key length must be between 1 and " + Table.MAX_KEY_BYTES + " bytes, got " + length);
     }
 
-    /** The refusal if the condition on a key does not hold; null if it holds. */
+    /** Returns a rejection if the key's version condition fails, otherwise null. */
     private @Nullable TableReply failed(ByteBuf key, long condition) {
         long version = versions.computeIfAbsent(ByteBufUtil.getBytes(key), table::versionOf);
         if (condition == TableKey.ANY_VERSION || condition == version) {
@@ -188,7 +186,7 @@ final class TableUpdates {
     private long before(byte[] key) {
         Long version = versions.get(key);
         if (version == null) {
-            throw new IllegalStateException("a key was not looked at");
+            throw new IllegalStateException("key version was not looked up before the update");
         }
         return version;
     }

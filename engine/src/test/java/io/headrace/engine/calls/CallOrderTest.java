@@ -15,7 +15,7 @@ class CallOrderTest {
         return new Progress(issued, List.of(open));
     }
 
-    /** A call that was made when none was open but itself. */
+    /** Creates a stamp for a call issued while no other call was in flight. */
     private static CallStamp stamp(int caller, long owner, long number) {
         return new CallStamp(caller, owner, number, progress(number + 1, number));
     }

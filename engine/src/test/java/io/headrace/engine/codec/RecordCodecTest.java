@@ -33,7 +33,7 @@ class RecordCodecTest {
         @TypeId(1)
         record Dot(int x, Colour colour) implements Shape {}
 
-        /** Without a durable form. */
+        /** Has no type ID, so it cannot be serialized. */
         record Shadow(int x) implements Shape {}
 
         sealed interface Named extends Shape {
@@ -56,7 +56,7 @@ class RecordCodecTest {
         record Positive(int number) implements Entry {
             public Positive {
                 if (number <= 0) {
-                    throw new IllegalArgumentException(number + " is not above zero");
+                    throw new IllegalArgumentException("number must be positive, got " + number);
                 }
             }
         }
@@ -129,17 +129,17 @@ class RecordCodecTest {
 
     @ParameterizedTest
     @CsvSource({
-        "5, 01, there is no RecordCodecTest.Entry of type 5",
-        "-1, 01, there is no RecordCodecTest.Entry of type -1",
-        "4, 02 00000001, 'a RecordCodecTest.Entry.Positive has version 2, this program knows 1'",
-        "4, 00 00000001, 'a RecordCodecTest.Entry.Positive has version 0, this program knows 1'",
-        "4, 01 000000, a RecordCodecTest.Entry.Positive ends too early",
-        "4, 01 00000000, 'there is no RecordCodecTest.Entry.Positive of [0]: java.lang.IllegalArgumentException: 0 is"
-                + " not above zero'",
-        "3, 01 00000001 09, there is no RecordCodecTest.Shape of type 9",
-        "3, 01 00000001 01 00000009 02, there is no constant 2 of RecordCodecTest.Colour",
-        "3, 01 7fffffff 00, 'the count 2147483647 is impossible, with 1 bytes left'",
-        "3, 01 ffffffff 00, 'the count -1 is impossible, with 1 bytes left'"
+        "5, 01, unknown RecordCodecTest.Entry type ID 5",
+        "-1, 01, unknown RecordCodecTest.Entry type ID -1",
+        "4, 02 00000001, unsupported RecordCodecTest.Entry.Positive version 2 (latest is 1)",
+        "4, 00 00000001, unsupported RecordCodecTest.Entry.Positive version 0 (latest is 1)",
+        "4, 01 000000, RecordCodecTest.Entry.Positive is truncated",
+        "4, 01 00000000, 'invalid RecordCodecTest.Entry.Positive components [0]:"
+                + " java.lang.IllegalArgumentException: number must be positive, got 0'",
+        "3, 01 00000001 09, unknown RecordCodecTest.Shape type ID 9",
+        "3, 01 00000001 01 00000009 02, unknown RecordCodecTest.Colour ordinal 2",
+        "3, 01 7fffffff 00, 'invalid count 2147483647, remaining bytes: 1'",
+        "3, 01 ffffffff 00, 'invalid count -1, remaining bytes: 1'"
     })
     void whatIsNotKnownIsRefused(int typeId, String hex, String message) {
         assertThatThrownBy(() -> ENTRIES.read(typeId, bytes(hex)))
@@ -148,7 +148,7 @@ class RecordCodecTest {
                 .hasMessage(message);
     }
 
-    /** Whatever the bytes are, they are a value or refused. */
+    /** Arbitrary input must either decode to a value or be rejected as corrupt. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     void damagedBytesDoNoHarm(long seed) {
@@ -174,10 +174,10 @@ class RecordCodecTest {
     void whatHasNoNumberIsNotWritten() {
         assertThatThrownBy(() -> ENTRIES.write(Unpooled.buffer(), new Entry.Drawing(List.of(), new Shape.Shadow(1))))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("this RecordCodecTest.Shape has no durable form: Shadow[x=1]");
+                .hasMessage("cannot serialize RecordCodecTest.Shape without a @TypeId: Shadow[x=1]");
     }
 
-    /** A type as it was, and as it became. */
+    /** The old version of a type; {@link After} is the new version. */
     sealed interface Before {
         @TypeId(1)
         record Person(String name, OldHome home) implements Before {}

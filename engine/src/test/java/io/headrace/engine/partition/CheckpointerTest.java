@@ -51,7 +51,7 @@ class CheckpointerTest {
 
     private long sealOpenFrame() {
         if (memoryIsShort) {
-            throw new OutOfMemoryError("as the test wants it");
+            throw new OutOfMemoryError("injected failure");
         }
         return storage.nextFrame - 1;
     }
@@ -84,7 +84,9 @@ class CheckpointerTest {
         assertThat(storage.saves).isEqualTo(2);
         checkpointer.last(() -> drained.add(true));
         assertThat(drained).hasSize(2);
-        assertThat(storage.saves).as("nobody is served any more").isEqualTo(2);
+        assertThat(storage.saves)
+                .as("no further checkpoint after serving has stopped")
+                .isEqualTo(2);
     }
 
     @Test
@@ -93,7 +95,7 @@ class CheckpointerTest {
         checkpointer.drain(true, drained::add);
         assertThat(drained).containsExactly(false);
         assertThat(storage.saves).isEqualTo(1);
-        assertThat(checkpointer.problem()).isEqualTo("as the test wants it");
+        assertThat(checkpointer.problem()).isEqualTo("injected failure");
         storage.failure = null;
         checkpointer.drain(true, drained::add);
         assertThat(drained).containsExactly(false, true);
@@ -133,7 +135,7 @@ class CheckpointerTest {
         assertThat(storage.saves).isEqualTo(1);
     }
 
-    /** Logs frames, and then nothing for some seconds. */
+    /** Logs frames, then idles for a few seconds. */
     private void writeAndPause(int frames, int frameBytes) {
         write(frames, frameBytes);
         for (int i = 0; i < 50; i++) {
@@ -149,7 +151,7 @@ class CheckpointerTest {
         }
     }
 
-    /** Needs nothing of the log, as a machine that copies everything out of it. */
+    /** A state machine that references no log frames. */
     private static final class Machine implements StateMachine<String, String> {
         private final LayeredState rows = new LayeredState();
 
@@ -187,18 +189,18 @@ class CheckpointerTest {
         public void lost(String reason) {}
     }
 
-    /** A log without bytes, and checkpoints that are stored at once. */
+    /** A stub log and checkpoint store that completes all operations synchronously. */
     private static final class Storage implements PartitionLog, PartitionCheckpoints {
         private long firstFrame = 1;
         private long nextFrame = 1;
         private int saves;
 
-        /** Why nothing can be stored; null if it can. */
+        /** The failure to inject into saves, or null for none. */
         private LogException.@Nullable Kind failure;
 
         private boolean takesNoRows;
 
-        /** What happens while a checkpoint is stored. */
+        /** Runs during each checkpoint save. */
         private Runnable meanwhile = () -> {};
 
         @Override
@@ -207,7 +209,7 @@ class CheckpointerTest {
             saves++;
             meanwhile.run();
             if (failure != null) {
-                saved.failed(new LogException(failure, "as the test wants it"));
+                saved.failed(new LogException(failure, "injected failure"));
             } else {
                 saved.done(new Checkpoint("checkpoint-" + saves, frame));
             }
@@ -267,7 +269,7 @@ class CheckpointerTest {
         @Override
         public void write(Layer layer, Callback<Done> written) {
             if (takesNoRows) {
-                written.failed(new LogException(LogException.Kind.CORRUPT, "as the test wants it"));
+                written.failed(new LogException(LogException.Kind.CORRUPT, "injected failure"));
             } else {
                 written.done(Done.DONE);
             }

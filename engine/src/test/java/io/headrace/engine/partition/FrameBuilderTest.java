@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Frames are built in slabs, and found there until the slab is given up. */
+/** Tests that frames are built in slabs and remain cached until their slab is evicted. */
 class FrameBuilderTest {
     private static final int TAIL_BYTES = 3 * FrameCache.SLAB_BYTES;
     private static final int BODY_BYTES = 1 << 10;

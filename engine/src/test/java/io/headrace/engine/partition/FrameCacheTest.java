@@ -62,9 +62,9 @@ class FrameCacheTest {
         for (int i = 1; i <= 3; i++) {
             fillSlab(late, i);
         }
-        assertThat(late.bytes()).as("there is nothing left").isEqualTo(2L * FrameCache.SLAB_BYTES);
+        assertThat(late.bytes()).as("shared budget is exhausted").isEqualTo(2L * FrameCache.SLAB_BYTES);
         busy.tick(10);
-        assertThat(busy.bytes()).as("its fair share").isEqualTo(4L * FrameCache.SLAB_BYTES);
+        assertThat(busy.bytes()).as("cache shrinks to its fair share").isEqualTo(4L * FrameCache.SLAB_BYTES);
         assertThat(busy.get(7)).isNotNull();
         assertThat(busy.get(6)).isNull();
         for (int i = 4; i <= 9; i++) {
@@ -72,11 +72,11 @@ class FrameCacheTest {
         }
         assertThat(late.bytes()).isEqualTo(4L * FrameCache.SLAB_BYTES);
         busy.tick(10);
-        assertThat(busy.bytes()).as("no more than that is given back").isEqualTo(4L * FrameCache.SLAB_BYTES);
+        assertThat(busy.bytes()).as("cache keeps its fair share").isEqualTo(4L * FrameCache.SLAB_BYTES);
         busy.release();
         late.release();
         assertThat(IntStream.range(0, 5).filter(i -> budget.take(i)).count())
-                .as("all is given back")
+                .as("all slabs are returned to the budget")
                 .isEqualTo(4);
     }
 
@@ -84,7 +84,7 @@ class FrameCacheTest {
         return Objects.requireNonNull(cache.get(number));
     }
 
-    /** Adds a slab with one frame that holds its own number; everything before it is committed. */
+    /** Adds a slab with one frame that contains its own number. All earlier frames are treated as committed. */
     private ByteBuf fillSlab(long frame) {
         return fillSlab(cache, frame);
     }

@@ -86,9 +86,9 @@ class FrameLoaderTest {
         loader.load(6, waiter("b"));
         log.fail(0);
         log.fail(0);
-        assertThat(log.asked()).as("each alone").containsExactly("5+0", "6+0");
+        assertThat(log.asked()).as("single-frame retries").containsExactly("5+0", "6+0");
         log.fail(1);
-        assertThat(told).containsExactly("b: frame 6 of the log cannot be read");
+        assertThat(told).containsExactly("b: cannot read log frame 6");
         log.answer(0, 1);
         assertThat(told).endsWith("a");
         loader.load(6, waiter("c"));
@@ -99,7 +99,7 @@ class FrameLoaderTest {
     @Test
     void anotherOwnerIsTheEnd() {
         loader.load(5, waiter("a"));
-        LogException fenced = new LogException(LogException.Kind.FENCED, "there is another owner");
+        LogException fenced = new LogException(LogException.Kind.FENCED, "fenced by another owner");
         log.fail(0, fenced);
         assertThat(ends).containsExactly(fenced);
     }
@@ -128,13 +128,13 @@ class FrameLoaderTest {
         };
     }
 
-    /** Answers reads when it is told to, with empty frames. */
+    /** A stub log whose reads are completed manually, with empty frames. */
     private static final class Log implements PartitionLog {
-        private record Read(long frame, int bytes, Callback<List<ByteBuf>> answer) {}
+        private record Read(long frame, int bytes, Callback<List<ByteBuf>> callback) {}
 
         private final List<Read> reads = new ArrayList<>();
 
-        /** First frame and mebibytes of those that wait. */
+        /** Returns the first frame and the size in MiB of each pending read. */
         List<String> asked() {
             return reads.stream()
                     .map(read -> read.frame() + "+" + read.bytes() / MIB)
@@ -151,15 +151,15 @@ class FrameLoaderTest {
                 Frame.seal(frame, 1, read.frame() + i, 0);
                 found.add(frame);
             }
-            read.answer().done(found);
+            read.callback().done(found);
         }
 
         void fail(int index) {
-            fail(index, new LogException(LogException.Kind.CORRUPT, "it is not there"));
+            fail(index, new LogException(LogException.Kind.CORRUPT, "frame not found"));
         }
 
         void fail(int index, LogException cause) {
-            reads.remove(index).answer().failed(cause);
+            reads.remove(index).callback().failed(cause);
         }
 
         @Override
@@ -189,17 +189,17 @@ class FrameLoaderTest {
 
         @Override
         public void append(long frame, ByteBuf bytes, Callback<Done> appended) {
-            throw new AssertionError("nothing is appended");
+            throw new AssertionError("unexpected append");
         }
 
         @Override
         public void publish(List<Checkpoint> checkpoints, Callback<Done> published) {
-            throw new AssertionError("nothing is published");
+            throw new AssertionError("unexpected publish");
         }
 
         @Override
         public void truncate(long frame, Callback<Done> truncated) {
-            throw new AssertionError("nothing is truncated");
+            throw new AssertionError("unexpected truncate");
         }
 
         @Override

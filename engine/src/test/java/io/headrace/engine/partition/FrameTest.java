@@ -15,7 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class FrameTest {
-    /** What format version 1 wrote: epoch 7, frame 42, a batch of the records 3 "ab" and 4 "c". */
+    /** A frame in format version 1: epoch 7, frame 42, one batch with the records "ab" (type 3) and "c" (type 4). */
     private static final String VERSION_1 = "4852465201000000" + "0000000000000007" + "000000000000002a"
             + "000000020000000f" + "%08x" + "030000000002" + "6162" + "040100000001" + "63";
 
@@ -73,7 +73,7 @@ class FrameTest {
 
     @Test
     void refusesAnotherFramesNumber() {
-        assertThatThrownBy(() -> Frame.verify(version1(CRC), 43)).hasMessageContaining("carries the number 42");
+        assertThatThrownBy(() -> Frame.verify(version1(CRC), 43)).hasMessageContaining("unexpected frame number 42");
     }
 
     @Test

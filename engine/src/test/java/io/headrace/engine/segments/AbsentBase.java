@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/** A base that never has anything in memory: all must be loaded, in a task of the loop; the counter hears of each load. */
+/**
+ * A state base that caches nothing. Every row must be loaded by an event loop task, and each load invokes the counter.
+ */
 record AbsentBase(HeapBase rows, Queue<Runnable> loop, Runnable counter) implements StateBase {
 
     @Override

@@ -12,7 +12,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Appends of the server's own: no connection, at a given offset, and safe to repeat. */
+/** Tests server-generated appends, which need no connection, specify an offset and are idempotent. */
 class AppendAtTest {
     private static final UUID SERVER = new UUID(5, 5);
     private final Rig rig = new Rig();

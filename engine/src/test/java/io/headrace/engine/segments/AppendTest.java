@@ -41,7 +41,7 @@ class AppendTest {
         assertThat(rig.setUp("s")).isEqualTo(new SegmentReply.AppendReady(20));
     }
 
-    /** An acknowledgement covers all smaller numbers of its writer. */
+    /** An acknowledgement implicitly covers all lower event numbers of the same writer. */
     @Test
     void noAppendPassesOneThatHasFailed() {
         rig.open("s");
@@ -156,7 +156,7 @@ class AppendTest {
         assertThat(waiting.isPending()).isTrue();
         assertThat(rig.read("s", 0).text()).as("committed data only").isEqualTo("before");
         rig.crash();
-        assertThat(rig.info("s").length()).as("no part survives alone").isEqualTo(6);
+        assertThat(rig.info("s").length()).as("partial append is discarded").isEqualTo(6);
         assertThat(rig.setUp("s")).isEqualTo(new SegmentReply.AppendReady(1));
 
         Answer again = rig.read("s", 6);
@@ -167,6 +167,8 @@ class AppendTest {
         rig.crash();
         assertThat(rig.readAll("s", 6, 6L + size)).as("read from the log").isEqualTo(large);
         rig.handOver();
-        assertThat(rig.readAll("s", 6, 6L + size)).as("found from the snapshot").isEqualTo(large);
+        assertThat(rig.readAll("s", 6, 6L + size))
+                .as("restored from the snapshot")
+                .isEqualTo(large);
     }
 }

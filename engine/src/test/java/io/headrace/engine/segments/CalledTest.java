@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Commands of workflows that come late, twice, or from a former owner. */
+/** Tests workflow commands that are delayed, duplicated or sent by a previous owner. */
 class CalledTest {
     private static final String SEGMENT = "s/t/0.#epoch.0";
     private static final String TRANSACTION = SEGMENT + "#transaction.00000000000000000000000000000001";
@@ -18,7 +18,7 @@ class CalledTest {
     private static final SegmentReply OK = SegmentReply.Ok.INSTANCE;
     private static final SegmentReply OUTDATED = new SegmentReply.Outdated();
 
-    /** The latest call of an owner, which is done with all before it but those that are still open. */
+    /** Creates an owner's latest call. All earlier calls except those in {@code open} are complete. */
     private static SegmentCommand call(long owner, long number, SegmentCommand command, Long... open) {
         List<Long> all = new ArrayList<>(List.of(open));
         all.add(number);
@@ -72,7 +72,7 @@ class CalledTest {
         }
     }
 
-    /** Calls that a workflow still waits for are not outdated by those that it has made since; others are. */
+    /** Newer calls invalidate completed calls, but not those that are still pending. */
     @Test
     void callsSideBySide() {
         try (Rig rig = new Rig()) {
@@ -84,7 +84,7 @@ class CalledTest {
         }
     }
 
-    /** Whatever a workflow is told must not come from a former owner, who might know of less than there is. */
+    /** A workflow must not receive replies from a previous owner, whose state may be stale. */
     @Test
     void answersAreConfirmed() {
         try (Rig rig = new Rig()) {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A partition over chunk files that are damaged and restored. */
+/** Tests a partition whose chunk files are corrupted or deleted and then restored. */
 class ChunkDamageTest {
     private static final int APPEND = 100_000;
 
@@ -34,7 +34,7 @@ class ChunkDamageTest {
     private Path file;
     private byte[] backup;
 
-    /** One chunk with five flushes, and a chunk of another segment. */
+    /** Writes one chunk in five flushes, and one chunk for a second segment. */
     @BeforeEach
     void writeChunks() throws IOException {
         storage = ChunkStorages.open(directory.toUri());
@@ -173,7 +173,7 @@ class ChunkDamageTest {
         Rig.Answer read = partition.begin(new SegmentCommand.Read(FIRST, 0, 10, Rig.CONNECTION));
         partition.until("the storage fails", () -> partition.status.state() == TierStatus.State.FAILING);
         Files.move(away, directory);
-        partition.until("the read is answered", () -> !read.isPending());
+        partition.until("the read completes", () -> !read.isPending());
         assertThat(read.data).hasSize(10);
         assertThat(listed()).isEmpty();
     }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Segments that are not in memory, and attributes that are not. Of all that a checkpoint has, nothing is. */
+/** Tests segments and attributes that are not in memory. Checkpointed rows are never cached in these tests. */
 class ColdSegmentsTest {
     private static final int SEGMENTS = 300;
 
@@ -63,8 +63,10 @@ class ColdSegmentsTest {
             assertThat(rig.setUp(name(i))).isEqualTo(new SegmentReply.AppendReady(i));
             rig.append(name(i), SEGMENTS + i, "!");
         }
-        assertThat(rig.machine.hotSegments()).as("each has a writer").isEqualTo(SEGMENTS);
-        // Without a checkpoint: replay finds the segments in their rows, which are fetched together.
+        assertThat(rig.machine.hotSegments())
+                .as("each segment is pinned by its writer")
+                .isEqualTo(SEGMENTS);
+        // Crash without a checkpoint, so that replay has to load the segment rows in batches.
         int loads = rig.log.loads;
         rig.crash();
         assertThat(rig.log.loads - loads).isLessThan(10);
@@ -117,7 +119,7 @@ class ColdSegmentsTest {
             assertThat(rig.get(new SegmentCommand.SetupAppend("s/t/0", writer, 1)))
                     .isEqualTo(new SegmentReply.AppendReady(i));
         }
-        // Each is bound, hence answered in the order in which it wrote, whatever is in memory.
+        // All writers are bound, so their appends complete in order regardless of the cache size.
         for (int i = 0; i < writers; i++) {
             UUID writer = new UUID(1, i);
             assertThat(rig.get(append(writer, 1, writers + i))).isInstanceOf(SegmentReply.Appended.class);
@@ -167,7 +169,7 @@ class ColdSegmentsTest {
         assertThat(rig.read("s/t/0", 0).text()).isEqualTo("abcabcabcabcabc");
     }
 
-    /** That it is gone then stands in no row: none was ever written of it. */
+    /** The source was never written to a row, so no row records its removal. */
     @Test
     void aSegmentThatIsNamedTwiceIsMergedOnce() {
         rig.open("s/t/0");
@@ -187,7 +189,9 @@ class ColdSegmentsTest {
         rig.handOver();
         int loads = rig.log.loads;
         assertThat(rig.read("s/t/0", 2_345, 1).text()).isEqualTo("5");
-        assertThat(rig.log.loads - loads).as("its name, its row, and two parts").isBetween(4, 6);
+        assertThat(rig.log.loads - loads)
+                .as("loads for the name, the row and two page batches")
+                .isBetween(4, 6);
         rig.setUp("s/t/0");
         rig.append("s/t/0", pieces, "!");
         rig.crash();
@@ -240,7 +244,7 @@ class ColdSegmentsTest {
         assertThat(rig.get(new SegmentCommand.GetInfo("s/t/0"))).isEqualTo(new SegmentReply.NoSuchSegment("s/t/0"));
     }
 
-    /** Digits, each in an append of its own. */
+    /** Appends digits, one per append. */
     private void appendEach(String segment, int count) {
         for (int i = 0; i < count; i++) {
             rig.partition.submit(Rig.appending(segment, i, Integer.toString(i % 10)), ReplyTo.none());

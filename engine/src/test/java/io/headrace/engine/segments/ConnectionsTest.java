@@ -8,7 +8,7 @@ import io.headrace.engine.segments.SegmentCommand.Read;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What is tied to connections takes no more of the heap than it may, and is given back however it ends. */
+/** Tests that connection bindings respect the heap limit and release their memory on every removal path. */
 class ConnectionsTest {
     private static final long ONE = HotSegments.SEGMENT_BYTES + Connections.TIE_BYTES;
 
@@ -26,7 +26,7 @@ class ConnectionsTest {
         return connections.park(segment, new Read(segment.name, 0, 1, connection), ReplyTo.none()) == null;
     }
 
-    /** Whether nothing is counted. */
+    /** Asserts that the full capacity is available. */
     private void checkEmpty() {
         assertThat(binds(segment(8), 1, 9)).isTrue();
         assertThat(binds(segment(9), 1, 9)).isTrue();
@@ -43,7 +43,7 @@ class ConnectionsTest {
         assertThat(waits(two, 2)).isTrue();
         assertThat(binds(two, 1, 1)).isFalse();
         assertThat(waits(one, 1)).isFalse();
-        assertThat(binds(one, 1, 2)).as("to another connection").isTrue();
+        assertThat(binds(one, 1, 2)).as("rebinding to another connection").isTrue();
         assertThat(connections.bind(segment(3), new UUID(1, 1), 3)).contains("heap");
         connections.disconnect(2);
         checkEmpty();

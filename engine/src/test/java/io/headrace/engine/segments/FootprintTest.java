@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Says how much memory many segments and entries of tables take. Prints; asserts only that the snapshot knows of them. */
+/** Prints the memory footprint of segments and table entries. Asserts only that the snapshot restores the totals. */
 class FootprintTest {
     @ParameterizedTest
     @ValueSource(ints = {10_000, 100_000})
@@ -37,7 +37,8 @@ class FootprintTest {
         ByteBuf snapshot = Unpooled.buffer();
         Snapshot.write(state, snapshot);
         System.out.printf(
-                "FOOTPRINT %d segments of one writer and four extents: %d heap bytes and %d snapshot bytes each%n",
+                "FOOTPRINT %d segments with one writer and four extents: %d heap bytes and %d snapshot"
+                        + " bytes each%n",
                 count, heap / count, snapshot.readableBytes() / count);
         SegmentsState restored = new SegmentsState(1L << 40);
         Snapshot.read(snapshot, restored);
@@ -68,7 +69,8 @@ class FootprintTest {
         ByteBuf snapshot = Unpooled.buffer();
         Snapshot.write(state, snapshot);
         System.out.printf(
-                "FOOTPRINT %d entries of 16 and 100 bytes, keys of %s length: %d heap bytes and %d snapshot bytes each%n",
+                "FOOTPRINT %d entries with 16-byte keys (%s length) and 100-byte values: %d heap bytes"
+                        + " and %d snapshot bytes each%n",
                 count, keyLength == 0 ? "any" : "fixed", heap / count, snapshot.readableBytes() / count);
         SegmentsState restored = new SegmentsState(1L << 40);
         Snapshot.read(snapshot, restored);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Changed rows that cannot be written to the local disk, or only slowly. */
+/** Tests the handling of dirty rows when the local disk is full or slow. */
 class FullDiskTest {
     private static final ByteBuf VALUE = Unpooled.wrappedBuffer(new byte[1_000_000]);
 
@@ -39,7 +39,7 @@ class FullDiskTest {
         return answer;
     }
 
-    /** Sends more than a partition may keep unwritten, while the disk does not answer. */
+    /** Submits more updates than the partition may buffer while the disk is stalled. */
     private static List<Rig.Answer> overload(Rig rig, Queue<Runnable> disk) {
         rig.get(new SegmentCommand.CreateTable("s/t", 4, 0));
         rig.log.slowDisk = disk;

@@ -17,20 +17,20 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Many readers of what is in chunks only, in little memory. */
+/** Tests many catch-up readers with a small block cache. */
 class HistoryReadersTest {
     private static final String SEGMENT = "a/b/0";
     private static final int READERS = 1_000;
     private static final int REGION_BYTES = 32_000;
     private static final int READ_BYTES = 8_000;
 
-    /** A reply that is being given, and a write of a segment's last bytes. */
+    /** Allowance for one in-flight reply and the segment's final flush. */
     private static final long OTHER_BYTES = 1 << 20;
 
     @TempDir
     Path directory;
 
-    /** Reads its region, one request after the other. */
+    /** Reads one region sequentially. */
     private static final class Reader {
         private final TieredPartition partition;
         private final byte[] content;
@@ -51,12 +51,12 @@ class HistoryReadersTest {
                     new SegmentCommand.Read(SEGMENT, at, Math.min(READ_BYTES, end - at), Rig.CONNECTION));
         }
 
-        /** Whether it has come to its end. */
+        /** Verifies a completed read and starts the next. Returns true at the end of the region. */
         boolean goOn() {
             if (at < end && !answer.isPending()) {
                 byte[] data = answer.data;
                 if (data == null || !Arrays.equals(data, Arrays.copyOfRange(content, at, at + data.length))) {
-                    throw new AssertionError("other bytes at " + at);
+                    throw new AssertionError("data mismatch at offset " + at);
                 }
                 at += data.length;
                 answer = at < end ? ask() : answer;
@@ -81,7 +81,7 @@ class HistoryReadersTest {
                 readers.add(new Reader(partition, content, i));
             }
             long[] most = {0};
-            partition.until("all have read their regions", () -> {
+            partition.until("all readers have finished", () -> {
                 most[0] = Math.max(most[0], partition.memoryBytes());
                 boolean ended = true;
                 for (Reader reader : readers) {
@@ -119,7 +119,9 @@ class HistoryReadersTest {
             held++;
         }
         assertThat(held).isEqualTo(32);
-        assertThat(budget.refusals()).as("one that has more than its share").isZero();
+        assertThat(budget.refusals())
+                .as("denials above the fair share are not counted")
+                .isZero();
         int other = 0;
         while (budget.take(other)) {
             other++;

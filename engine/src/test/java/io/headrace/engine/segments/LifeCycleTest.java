@@ -11,7 +11,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Creation, sealing, truncation, deletion, policies, attributes and transient segments. */
+/** Tests creation, sealing, truncation, deletion, policies, attributes and transient segments. */
 class LifeCycleTest {
     private static final UUID MARK = UUID.fromString("7df9a874-246c-c9d6-9397-cdd19ead68c5");
     private final Rig rig = new Rig();

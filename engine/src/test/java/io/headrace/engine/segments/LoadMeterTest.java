@@ -38,7 +38,7 @@ class LoadMeterTest {
         return List.of(options.shortMillis(), options.mediumMillis(), options.longMillis(), options.longestMillis());
     }
 
-    /** The mean of the ticks' rates as the definition has it, oldest first. */
+    /** Computes the reference weighted average of per-tick rates, given oldest first. */
     private static double mean(long window, double... rates) {
         double sum = 0;
         double weights = 0;
@@ -119,7 +119,7 @@ class LoadMeterTest {
         }
     }
 
-    /** A transaction of a minute counts as if its events had come evenly. */
+    /** A one-minute transaction is counted as if its events had arrived at a constant rate. */
     @Test
     void whatWasWrittenElsewhereIsSpread() {
         LoadMeter even = meter(EVENTS);
@@ -186,8 +186,8 @@ class LoadMeterTest {
     void thePaceDividesAllTimes() {
         assertThat(LoadOptions.atPace(60)).isEqualTo(new LoadOptions(83, 2_000, 5_000, 10_000, 20_000, 2_000, 20_000));
         assertThat(LoadOptions.atPace(LoadOptions.MAX_PACE).tickMillis()).isEqualTo(8);
-        assertThatThrownBy(() -> LoadOptions.atPace(0)).hasMessageContaining("1 to 600");
-        assertThatThrownBy(() -> LoadOptions.atPace(601)).hasMessageContaining("1 to 600");
+        assertThatThrownBy(() -> LoadOptions.atPace(0)).hasMessageContaining("between 1 and 600");
+        assertThatThrownBy(() -> LoadOptions.atPace(601)).hasMessageContaining("between 1 and 600");
         assertThatThrownBy(() -> new LoadOptions(5, 4, 9, 9, 9, 1, 1)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> new LoadOptions(5, 5, 9, 8, 9, 1, 1)).isInstanceOf(IllegalArgumentException.class);
     }

@@ -44,7 +44,7 @@ class LoadReportsTest {
         assertThat(reply).isInstanceOf(SegmentReply.Appended.class);
     }
 
-    /** Lets time pass, with an append every second. */
+    /** Advances the clock, appending once per second. */
     private void write(String segment, long millis, int events, int bytes) {
         for (long left = millis; left > 0; left -= 1_000) {
             append(segment, events, bytes);
@@ -175,7 +175,7 @@ class LoadReportsTest {
         assertThat(rig.machine.measuredSegments()).isZero();
     }
 
-    /** The load of a transaction counts when it is merged, over the time in which it was written. */
+    /** A transaction's load is recorded at merge time and spread over its lifetime. */
     @Test
     void transactionsCount() {
         open(A, 2);
@@ -194,7 +194,7 @@ class LoadReportsTest {
         assertThat(rig.machine.measuredSegments()).isEqualTo(1);
     }
 
-    /** Also when each lasts longer than a segment is remembered that is not written to. */
+    /** The transaction outlasts the idle timeout of the target's meter. */
     @Test
     void longTransactionsCount() {
         open(A, 1);
@@ -208,7 +208,7 @@ class LoadReportsTest {
         assertThat(last().load().longRate()).isCloseTo(5, within(0.01));
     }
 
-    /** A large event is collected in a segment of its own, but it is one event. */
+    /** A large event is assembled from several appends in a transient segment. */
     @Test
     void aLargeEventIsOne() {
         open(A, 2);
@@ -239,7 +239,9 @@ class LoadReportsTest {
         assertThat(rig.reports).hasSize(1);
     }
 
-    /** The next owner measures anew. What fell silent before it began, or is silent since, is reported as such. */
+    /**
+     * The new owner restarts measurement and reports idle segments, whether they became idle before or after the crash.
+     */
     @Test
     void afterACrash() {
         open(A, 2);

@@ -12,8 +12,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets a real storage run in lockstep with a loop: a call returns when its answer is in the loop's queue. So the order of tasks
- * is the same in each run, however fast the disk is.
+ * Runs a real storage in lockstep with an event loop: each call blocks until its response is queued on the loop. This
+ * makes the task order deterministic regardless of disk speed.
  */
 final class Lockstep {
     private static final long LIMIT_SECONDS = 120;
@@ -50,7 +50,7 @@ final class Lockstep {
                 }));
     }
 
-    @SuppressWarnings("unchecked") // What stands in for a ChunkWriter is one.
+    @SuppressWarnings("unchecked") // The proxy implements ChunkWriter.
     private <T> Callback<T> wrappingWriters(Callback<T> callback) {
         return Callback.of(
                 value -> callback.done(

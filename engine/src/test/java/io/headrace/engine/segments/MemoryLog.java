@@ -26,7 +26,7 @@ import java.util.Queue;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** One partition's log and checkpoints, kept in arrays; a test says when appended frames become durable. */
+/** An in-memory log and checkpoint store for one partition. The test controls when appended frames become durable. */
 final class MemoryLog implements LogStore, CheckpointStore {
     private static final class Unsynced {
         final byte[] bytes;
@@ -42,33 +42,33 @@ final class MemoryLog implements LogStore, CheckpointStore {
     private final List<byte @Nullable []> frames = new ArrayList<>();
     private final Deque<Unsynced> unsynced = new ArrayDeque<>();
 
-    /** Snapshot and rows of each. */
+    /** The snapshot and rows of each checkpoint. */
     private final Map<Checkpoint, byte[][]> checkpoints = new HashMap<>();
 
     private List<Checkpoint> published = List.of();
     private long epoch;
     private long firstFrame = 1;
 
-    /** While set, appended frames stay undurable until {@link #sync}. */
+    /** While set, appended frames become durable only on {@link #sync}. */
     boolean paused;
 
-    /** What the log asks its owner for, see {@link PartitionLog#reclaimBelow}. */
+    /** The value returned by {@link PartitionLog#reclaimBelow}. */
     long reclaimBelow;
 
-    /** Whether owners find no row in memory that a checkpoint has. */
+    /** Whether checkpointed rows must be loaded on every access. */
     boolean forgets;
 
-    /** While set, no rows can be written. */
+    /** While set, row writes fail. */
     boolean diskIsFull;
 
-    /** While set, the answers to writes of rows go here, for the test to give. */
+    /** If non-null, row write completions are queued here for the test to run. */
     @Nullable
     Queue<Runnable> slowDisk;
 
-    /** How many frames were asked for by {@link PartitionLog#read}. */
+    /** Number of frames read through {@link PartitionLog#read}. */
     int reads;
 
-    /** How often rows were fetched. */
+    /** Number of row loads. */
     int loads;
 
     MemoryLog(Queue<Runnable> loop) {
@@ -87,7 +87,7 @@ final class MemoryLog implements LogStore, CheckpointStore {
         return unsynced.size();
     }
 
-    /** Makes up to {@code count} of the frames that wait durable. */
+    /** Makes up to {@code count} pending frames durable. */
     void sync(int count) {
         for (int i = 0; i < count && !unsynced.isEmpty(); i++) {
             Unsynced next = unsynced.removeFirst();
@@ -96,7 +96,7 @@ final class MemoryLog implements LogStore, CheckpointStore {
         }
     }
 
-    /** The owner has crashed: what was not durable is gone. */
+    /** Simulates an owner crash by discarding all unsynced frames. */
     void crash() {
         unsynced.clear();
     }
@@ -120,7 +120,7 @@ final class MemoryLog implements LogStore, CheckpointStore {
             base = new HeapBase();
             byte[][] stored = from == null ? new byte[][] {{}, {0}} : checkpoints.get(from);
             if (stored == null) {
-                throw new AssertionError("nothing is stored for " + from);
+                throw new AssertionError("checkpoint not found: " + from);
             }
             HeapBase.read(Unpooled.wrappedBuffer(stored[1]), base::put);
             loop.add(() -> restored.done(Unpooled.wrappedBuffer(stored[0])));
@@ -196,7 +196,7 @@ final class MemoryLog implements LogStore, CheckpointStore {
         @Override
         public void append(long frame, ByteBuf bytes, Callback<Done> appended) {
             if (ownEpoch != epoch || frame != next) {
-                throw new AssertionError("frame " + frame + " of epoch " + ownEpoch + " cannot follow");
+                throw new AssertionError("unexpected frame " + frame + " in epoch " + ownEpoch);
             }
             next++;
             unsynced.addLast(new Unsynced(ByteBufUtil.getBytes(bytes), appended));
@@ -213,7 +213,8 @@ final class MemoryLog implements LogStore, CheckpointStore {
             for (long n = frame; n <= frames.size(); n++) {
                 byte[] bytes = frames.get((int) n - 1);
                 if (bytes == null) {
-                    loop.add(() -> read.failed(new LogException(LogException.Kind.CORRUPT, frame + " was truncated")));
+                    loop.add(() -> read.failed(
+                            new LogException(LogException.Kind.CORRUPT, "frame " + frame + " was truncated")));
                     return;
                 }
                 left -= bytes.length;

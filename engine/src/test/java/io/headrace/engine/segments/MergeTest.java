@@ -76,7 +76,7 @@ class MergeTest {
                 .isEqualTo(new SegmentReply.NoSuchSegment("none"));
     }
 
-    /** Otherwise a client could do that, and the commit would never end. */
+    /** If a client could truncate a transaction segment, the commit would never complete. */
     @Test
     void whatATransactionHasIsNotTruncated() {
         String transaction = SegmentName.transactionSegment("target", A);
@@ -124,7 +124,7 @@ class MergeTest {
         Answer merge = rig.ask(new SegmentCommand.Merge("target", "source", List.of()));
         Answer later = rig.read("target", 4);
         Answer before = rig.read("target", 0);
-        assertThat(before.text()).as("what was there before the merge").isEqualTo("abc");
+        assertThat(before.text()).as("data committed before the merge").isEqualTo("abc");
         assertThat(List.of(atTail, beyond, ofSource, merge, later)).allMatch(Answer::isPending);
         rig.resume();
         assertThat(atTail.text()).isEqualTo("defg");

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A segment that takes only its mirror, until it is released. */
+/** Tests that a mirrored segment accepts writes only from its mirror until it is released. */
 class MirroredSegmentTest {
     private static final UUID MIRROR = new UUID(7, 8);
     private static final UUID OTHER = new UUID(9, 9);
@@ -74,7 +74,7 @@ class MirroredSegmentTest {
         assertThat(rig.read(SEGMENT, 0).text()).isEqualTo("abc");
     }
 
-    /** So that they go on to the segments that follow, and wait there. */
+    /** This lets writers discover the seal, move to the successor segments and wait there. */
     @Test
     void aSealedSegmentTellsAllWritersSo() {
         assertThat(byWorkflow(new SegmentCommand.Seal(SEGMENT))).isEqualTo(SegmentReply.Ok.INSTANCE);
@@ -86,7 +86,7 @@ class MirroredSegmentTest {
                 new SegmentCommand.Called(new CallStamp(0, 1, 1, new CallStamp.Progress(2, List.of(1L))), command));
     }
 
-    /** As a client of byte streams may want to. */
+    /** Byte stream clients can send these commands directly. */
     @Test
     void nobodyElseSealsOrTruncatesIt() {
         assertThat(rig.get(new SegmentCommand.Seal(SEGMENT))).isEqualTo(REFUSED);

@@ -11,10 +11,10 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** What a segments partition should do, in the plainest way: whole arrays, maps and copies. */
+/** A simple reference model of a segments partition, built from arrays, maps and copies. */
 final class Model {
     static final class Plain {
-        /** Tells segments of one name apart. */
+        /** Distinguishes segments that reuse a name. */
         long serial;
 
         byte[] bytes = new byte[0];
@@ -68,7 +68,7 @@ final class Model {
         return copy;
     }
 
-    /** What is left when the owner has changed. */
+    /** Returns the state that survives an owner change. */
     Model recovered() {
         Model copy = copy();
         copy.segments.values().removeIf(plain -> plain.owner != null);
@@ -76,7 +76,7 @@ final class Model {
         return copy;
     }
 
-    /** The reply to any command but a read. */
+    /** Executes any command other than a read and returns the expected reply. */
     @Nullable
     SegmentReply execute(SegmentCommand command, long now) {
         if (command instanceof SegmentCommand.Disconnected gone) {
@@ -195,7 +195,7 @@ final class Model {
         if (command instanceof SegmentCommand.MergeBatch batch) {
             return mergeBatch(batch, plain, now);
         }
-        throw new AssertionError("the model does not know " + command);
+        throw new AssertionError("unsupported command: " + command);
     }
 
     private SegmentReply merge(SegmentCommand.Merge merge, Plain target, long now) {

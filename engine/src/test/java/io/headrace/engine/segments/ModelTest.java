@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Random commands, slow logs, checkpoints, crashes and hand-overs against a {@link Model}. Checked are every reply, that
- * nothing is answered which a crash could still take back, and after each change of owner the whole state.
+ * Runs random commands, log stalls, checkpoints, crashes and handovers against a {@link Model}. Verifies every reply,
+ * that no reply exposes state a crash could roll back, and the full state after each owner change.
  */
 class ModelTest {
     private static final int STEPS = 4000;
@@ -29,7 +29,7 @@ class ModelTest {
     private static final UUID[] IDS = {new UUID(1, 1), new UUID(1, 2), new UUID(77, 1)};
     private static final UUID SERVER = new UUID(88, 1);
 
-    /** A command in work, with what the model knew when it was executed. */
+    /** An in-flight command with the model's state at execution time. */
     private record Asked(
             SegmentCommand command,
             Answer answer,
@@ -118,7 +118,7 @@ class ModelTest {
                     && read.connection() == gone.connection()
                     && mustWait(read, asked.plain));
         }
-        // The partition's clock never goes back and neither does ours, so both see the same time.
+        // Both the partition clock and the test clock are monotonic, so they agree.
         SegmentReply expected = model.execute(command, rig.now);
         if (expected != null) {
             open.add(new Asked(command, answer, expected, model.segments.get(command.segment())));
@@ -194,7 +194,7 @@ class ModelTest {
         return "s" + random.nextInt(NAMES);
     }
 
-    /** The state that a crash leaves if the log has frames up to now. */
+    /** Records the state expected after a crash if all frames appended so far are durable. */
     private void remember() {
         history.headMap(history.isEmpty() ? 0 : orFirst(rig.log.lastDurable())).clear();
         history.put(rig.log.lastDurable() + rig.log.unsynced(), model.copy());
@@ -255,7 +255,7 @@ class ModelTest {
                 assertThat(asked.answer.lost).as("%s", asked.command).isNull();
                 boolean waits = asked.command instanceof SegmentCommand.Read read && mustWait(read, asked.plain);
                 assertThat(waits || rig.log.unsynced() > 0)
-                        .as("%s is unanswered", asked.command)
+                        .as("missing reply to %s", asked.command)
                         .isTrue();
             }
         }
@@ -310,7 +310,7 @@ class ModelTest {
         long end = read.offset() + data.length;
         assertThat(data.length).isLessThanOrEqualTo(Math.min(read.maxLength(), 2 << 20));
         assertThat(data.length > 0 || answer.endOfSegment())
-                .as("an empty reply")
+                .as("unexpected empty reply")
                 .isTrue();
         if (answer.endOfSegment()) {
             assertThat(plain.sealed && end >= plain.bytes.length && data.length < read.maxLength())
@@ -329,7 +329,7 @@ class ModelTest {
         }
     }
 
-    /** Compares the whole state, as far as commands can see it. */
+    /** Compares all state that is observable through commands. */
     private void checkEverything() {
         rig.resume();
         remember();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Segments with very many pieces: as rows they are what they were as objects, and no turn has much to do for that. */
+/** Tests that long piece lists round-trip through rows with bounded work per turn. */
 class PieceRowsTest {
     private static final String NAME = "s/t/0";
 
@@ -27,7 +27,7 @@ class PieceRowsTest {
     private final SegmentRows rows = new SegmentRows(state);
     private Segment segment = new Segment(7, NAME, false, 1000, 0);
 
-    /** Adds pieces of one byte, each in a frame of its own. */
+    /** Adds one-byte pieces, each in a separate frame. */
     private void append(int count) {
         for (int i = 0; i < count; i++) {
             segment.extentsToAdd().add(segment.length, 10 + segment.length, 7);
@@ -50,7 +50,7 @@ class PieceRowsTest {
 
     private int turns;
 
-    /** The segment as another owner finds it. */
+    /** Reloads the segment from its rows, as a new owner would. */
     private Segment readAgain() {
         SegmentRows others = new SegmentRows(state);
         turns = 1;
@@ -58,7 +58,7 @@ class PieceRowsTest {
             try {
                 Segment found = others.read(segment.id);
                 if (found == null) {
-                    throw new AssertionError("there are no rows");
+                    throw new AssertionError("segment rows not found");
                 }
                 return found;
             } catch (NotInMemory e) {
@@ -101,7 +101,7 @@ class PieceRowsTest {
         assertThat(pageRows()).isEmpty();
     }
 
-    /** An owner that has written and read the segment many times leaves the same rows as one that has not. */
+    /** Intermediate writes and reloads must not affect the final rows. */
     @ParameterizedTest
     @ValueSource(ints = {10, 50, 200, 400, 700, 1_000, 1_500})
     void rowsFollowFromWhatHasHappened(int steps) {
@@ -130,7 +130,7 @@ class PieceRowsTest {
         return all;
     }
 
-    /** Changes the segment in some way. */
+    /** Applies a random change to the segment. */
     private void change(Random random, int step) {
         Extents extents = segment.extentsToAdd();
         int count = extents.count();
@@ -154,7 +154,7 @@ class PieceRowsTest {
         }
     }
 
-    /** Writes and reads the segment, or a part of it, now and then. */
+    /** Randomly writes some or all of the segment's rows and reloads it. */
     private void disturb(Random random) {
         if (random.nextInt(4) == 0) {
             rows.writePieces(segment, random.nextInt(5_000));
@@ -173,7 +173,7 @@ class PieceRowsTest {
             int from = random.nextBoolean() ? random.nextInt(extents.count()) : Math.min(3, extents.count() - 1);
             int to = Math.min(extents.count(), from + 1 + random.nextInt(most));
             long end = extents.end(to - 1, segment.length);
-            // Behind the piece before, if that is in a chunk, so that the two become one.
+            // Sometimes continue the previous piece's chunk, so that the two pieces coalesce.
             boolean joins = from > 0 && extents.isInChunk(from - 1) && random.nextBoolean();
             int offset =
                     joins ? extents.chunkOffset(from - 1) + (int) (extents.offset(from) - extents.offset(from - 1)) : 0;
@@ -210,23 +210,25 @@ class PieceRowsTest {
         boolean ended = false;
         while (!ended) {
             ended = changed.writeMost();
-            assertThat(state.changedBytes() - before).as("bytes of a turn").isLessThan(200_000);
+            assertThat(state.changedBytes() - before)
+                    .as("bytes written per turn")
+                    .isLessThan(200_000);
             before = state.changedBytes();
             written++;
         }
         assertThat(written).isGreaterThan(5);
         changed.writeAll();
         assertThat(state.changedBytes() - before)
-                .as("what a checkpoint has left to do")
+                .as("bytes left for the checkpoint")
                 .isLessThan(10_000);
         checkRows();
-        assertThat(turns).as("turns that it takes to read it").isGreaterThan(3);
+        assertThat(turns).as("turns needed to load the segment").isGreaterThan(3);
         append(1_000);
         before = state.changedBytes();
         changed.add(segment);
         changed.writeAll();
         assertThat(state.changedBytes() - before)
-                .as("what is old is not written again")
+                .as("clean pages are not rewritten")
                 .isLessThan(20_000);
         checkRows();
     }
@@ -247,7 +249,7 @@ class PieceRowsTest {
         checkRows();
     }
 
-    /** A change of these bytes is a new version of the format. */
+    /** Changing these bytes requires a new format version. */
     @Test
     void bytesOfPagesAndOfTheRow() {
         append(PieceRows.MAX_INLINE + 13);
@@ -280,7 +282,7 @@ class PieceRowsTest {
         byte[] third = ByteBuffer.allocate(8).putLong(3).array();
         byte[] row = pages.get(third);
         if (row == null) {
-            throw new AssertionError("no third page");
+            throw new AssertionError("page 3 not found");
         }
         pages.remove(third);
         assertThatThrownBy(this::readAgain).isInstanceOf(LogException.class).hasMessageContaining("page 3");

@@ -53,7 +53,7 @@ class ReadTest {
         assertThat(rig.readAll("s", 17, large.length)).endsWith(large[large.length - 1]);
     }
 
-    /** Who receives some reads, and has room for all of them together. */
+    /** A receiver whose capacity is shared by several reads. */
     private static final class Receiver extends Answer implements ReplyRoom {
         private final AtomicInteger room;
 
@@ -109,11 +109,11 @@ class ReadTest {
         assertThat(rig.machine.waitingReads()).isZero();
     }
 
-    /** Who has no memory for what is read. */
+    /** A receiver that throws {@link OutOfMemoryError} when the reply is assembled. */
     private static final class FullReceiver extends Answer implements ReplyRoom {
         @Override
         public int bytes() {
-            throw new OutOfMemoryError("as the test wants it");
+            throw new OutOfMemoryError("injected failure");
         }
 
         @Override
@@ -190,9 +190,7 @@ class ReadTest {
         }
         assertThat(rig.ask(new SegmentCommand.Read("s", 0, 1, 2)).isPending()).isTrue();
         Answer oldest = waiting.get(0);
-        assertThat(oldest.isPending())
-                .as("another connection counts for itself")
-                .isTrue();
+        assertThat(oldest.isPending()).as("the limit applies per connection").isTrue();
         Answer newest = rig.read("s", 0);
         assertThat(newest.isPending()).isTrue();
         assertThat(oldest.text()).isEmpty();
@@ -222,7 +220,7 @@ class ReadTest {
         assertThat(rig.log.reads).isPositive();
         rig.log.reads = 0;
         assertThat(rig.read("s", 10, 5).text()).isEqualTo(all.substring(10, 15));
-        assertThat(rig.log.reads).as("in memory now").isZero();
+        assertThat(rig.log.reads).as("served from memory").isZero();
     }
 
     @Test

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Bytes of records: a change of them is a new version of the format. */
+/** Pins the record encoding. Changing these bytes requires a new format version. */
 class RecordFormatTest {
     private static final List<LogRecord> RECORDS = List.of(
             SegmentRecord.CODEC.record(new SegmentRecord.Create(1, 1000, false, 2, 77, 4096, "s/t/0")),
@@ -46,7 +46,7 @@ class RecordFormatTest {
             SegmentRecord.CODEC.record(new SegmentRecord.Create(4, 1010, true, 0, 0, 0, "t")),
             SegmentRecord.CODEC.record(new SegmentRecord.Seal(1, 1011)));
 
-    /** Type and body of each of the records above. */
+    /** Encoded type and body of each record in {@link #RECORDS}. */
     static final String RECORD_BYTES = """
             1 01000000000000000100000000000003e800000000020000004d000000000000100000000005732f742f30
             1 01000000000000000200000000000003e9010000000000000000000000000000000000000002c3bc
@@ -65,7 +65,7 @@ class RecordFormatTest {
             4 01000000000000000100000000000003f3
             """;
 
-    /** What follows on the records above when there are tables. */
+    /** Table records, applied after {@link #RECORDS}. */
     private static final List<LogRecord> TABLE_RECORDS = List.of(
             SegmentRecord.CODEC.record(new SegmentRecord.CreateTable(5, 1012, 3, 77, "s/t_kvtable/0")),
             SegmentRecord.CODEC.record(new SegmentRecord.CreateTable(6, 1013, 0, 0, "_system/_tables/a")),
@@ -137,7 +137,7 @@ class RecordFormatTest {
             35 010000000000000001000000000000000d000000000000000300000001000000000000000b00000069
             """;
 
-    /** What follows on the records above when segments are mirrored. */
+    /** Mirror records, applied after {@link #RECORDS}. */
     private static final List<LogRecord> MIRROR_RECORDS = List.of(
             SegmentRecord.CODEC.record(new SegmentRecord.SetMirror(4, new UUID(5, 6))),
             SegmentRecord.CODEC.record(new SegmentRecord.Skip(4, 1021, 300)),
@@ -232,8 +232,8 @@ class RecordFormatTest {
         "4, 02, version 2",
         "21, 02, version 2",
         "99, 01, type 99",
-        "4, 0100000000000000090000000000000001, id 9",
-        "21, 0100000000000000090000000000000001, id 9"
+        "4, 0100000000000000090000000000000001, ID 9",
+        "21, 0100000000000000090000000000000001, ID 9"
     })
     void recordsThatCannotBeAppliedAreRefused(int type, String body, String message) {
         ByteBuf bytes = Unpooled.wrappedBuffer(ByteBufUtil.decodeHexDump(body));

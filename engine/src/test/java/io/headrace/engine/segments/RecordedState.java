@@ -15,7 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What the records of {@link RecordFormatTest} lead to, and the snapshots of {@link SnapshotFormatTest} hold. */
+/**
+ * Assertions on the state produced by the records in {@link RecordFormatTest} and the snapshots in
+ * {@link SnapshotFormatTest}.
+ */
 final class RecordedState {
     private static final long NO_VALUE = SegmentCommand.NO_VALUE;
 
@@ -25,7 +28,7 @@ final class RecordedState {
         return Unpooled.copiedBuffer(text, StandardCharsets.US_ASCII);
     }
 
-    /** A state that recorded bytes lead to, record n standing in frame 10 + n at position 100 * n. */
+    /** Replays encoded records into a new state, placing record n in frame 10 + n at position 100 * n. */
     static SegmentsState replayed(String... bytes) {
         SegmentsState state = new SegmentsState(1);
         int n = 0;
@@ -69,7 +72,7 @@ final class RecordedState {
         assertThat(segment.attribute(5, 6)).isEqualTo(-3);
         assertThat(segment.attribute(5, 7)).isEqualTo(NO_VALUE);
         assertThat(segment.attribute(7, 8))
-                .as("writers of a source do not move")
+                .as("writer attributes are not merged")
                 .isEqualTo(NO_VALUE);
         Extents extents = segment.extents;
         assertThat(extents).isNotNull();
@@ -93,7 +96,7 @@ final class RecordedState {
         Segment fixed = state.find("s/t_kvtable/0");
         assertThat(fixed).isNotNull();
         if (fixed == null || fixed.table == null) {
-            throw new AssertionError("no table");
+            throw new AssertionError("table not found");
         }
         assertThat(fixed.sealed).isTrue();
         assertThat(fixed.rolloverBytes).isEqualTo(77);
@@ -104,7 +107,7 @@ final class RecordedState {
                         new TableEntry(text("abd"), 42, text("f")), new TableEntry(text("abe"), -1, text("")))));
         Segment hashed = state.find("_system/_tables/a");
         if (hashed == null || hashed.table == null) {
-            throw new AssertionError("no table");
+            throw new AssertionError("table not found");
         }
         assertThat(execute(hashed.table, new TableCommand.GetInfo())).isEqualTo(new TableReply.Info(96, 2, 0));
         assertThat(execute(hashed.table, new TableCommand.ReadChanges(0, 10)))
@@ -144,7 +147,7 @@ final class RecordedState {
         assertThat(state.oldestFrame()).isEqualTo(Long.MAX_VALUE);
         Segment segment = state.find("s/t/0");
         if (segment == null || segment.extents == null) {
-            throw new AssertionError("no data");
+            throw new AssertionError("segment has no data");
         }
         assertThat(segment.extents.count()).isEqualTo(1);
         assertThat(segment.extents.offset(0)).isEqualTo(3);

@@ -20,15 +20,15 @@ import java.util.Random;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** A segments machine in a real partition over a {@link MemoryLog}, on a loop that runs when the test says so. */
+/** Runs a segments state machine in a real partition over a {@link MemoryLog}, on an event loop driven by the test. */
 final class Rig implements AutoCloseable {
     static final long CONNECTION = 1;
     static final UUID WRITER = new UUID(11, 12);
 
-    /** So few that segments become rows and objects again all the time. */
+    /** Small enough that segments are constantly evicted and reloaded. */
     private static final int HOT_SEGMENTS = 2;
 
-    /** A reply that has arrived; the bytes of a read are copied out and released. */
+    /** Captures a reply. Read data is copied and its buffer released. */
     static class Answer implements ReplyTo<SegmentReply> {
         @Nullable
         SegmentReply reply;
@@ -40,7 +40,7 @@ final class Rig implements AutoCloseable {
 
         @Override
         public void reply(SegmentReply arrived) {
-            assertThat(isPending()).as("a second reply: %s", arrived).isTrue();
+            assertThat(isPending()).as("duplicate reply: %s", arrived).isTrue();
             reply = arrived;
             if (arrived instanceof SegmentReply.Data read) {
                 data = ByteBufUtil.getBytes(read.data());
@@ -50,7 +50,7 @@ final class Rig implements AutoCloseable {
 
         @Override
         public void lost(String reason) {
-            assertThat(isPending()).as("lost after a reply").isTrue();
+            assertThat(isPending()).as("reported as lost after completion").isTrue();
             lost = reason;
         }
 
@@ -58,11 +58,11 @@ final class Rig implements AutoCloseable {
             return reply == null && lost == null;
         }
 
-        /** What a read returned. */
+        /** Returns the read data as text. */
         String text() {
             byte[] bytes = data;
             if (bytes == null) {
-                throw new AssertionError("not data but " + reply + ", lost: " + lost);
+                throw new AssertionError("expected data, got " + reply + ", lost: " + lost);
             }
             return new String(bytes, StandardCharsets.US_ASCII);
         }
@@ -76,7 +76,7 @@ final class Rig implements AutoCloseable {
         }
     }
 
-    /** A load that was reported. */
+    /** A captured load report. */
     record Report(String segment, Load load) {}
 
     private final Deque<Runnable> tasks = new ArrayDeque<>();
@@ -160,7 +160,7 @@ final class Rig implements AutoCloseable {
         return answer;
     }
 
-    /** Executes a command that must be answered. */
+    /** Executes a command and returns its reply, failing if there is none. */
     SegmentReply get(SegmentCommand command) {
         Answer answer = ask(command);
         if (answer.reply == null) {
@@ -169,14 +169,14 @@ final class Rig implements AutoCloseable {
         return answer.reply;
     }
 
-    /** Makes all frames durable that wait, now and from now on. */
+    /** Syncs all pending frames and resumes automatic syncing. */
     void resume() {
         log.paused = false;
         log.sync(Integer.MAX_VALUE);
         run();
     }
 
-    /** Ends this owner without notice and starts the next one, from what was durable. */
+    /** Crashes the current owner and recovers a new one from the durable state. */
     void crash() {
         partition.abort("crash");
         log.crash();
@@ -200,7 +200,7 @@ final class Rig implements AutoCloseable {
         return get(new SegmentCommand.Create(segment, 0, 0, 0));
     }
 
-    /** Creates a segment with a writer bound that has not written yet. */
+    /** Creates a segment and binds a new writer to it. */
     void open(String segment) {
         assertThat(create(segment)).isEqualTo(SegmentReply.Ok.INSTANCE);
         assertThat(setUp(segment)).isEqualTo(new SegmentReply.AppendReady(SegmentCommand.NO_VALUE));
@@ -237,7 +237,7 @@ final class Rig implements AutoCloseable {
         return ask(new SegmentCommand.Read(segment, offset, maxLength, CONNECTION));
     }
 
-    /** Reads the whole segment from an offset to its end. */
+    /** Reads the range {@code [offset, end)} of a segment. */
     byte[] readAll(String segment, long offset, long end) {
         byte[] all = new byte[(int) (end - offset)];
         int at = 0;
@@ -245,7 +245,7 @@ final class Rig implements AutoCloseable {
             Answer answer = read(segment, offset + at, all.length - at);
             byte[] data = answer.data;
             if (data == null || data.length == 0) {
-                throw new AssertionError("no data at " + (offset + at) + " but " + answer.reply);
+                throw new AssertionError("expected data at offset " + (offset + at) + ", got " + answer.reply);
             }
             System.arraycopy(data, 0, all, at, data.length);
             at += data.length;

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Records go on where the memory of a slab ends. */
+/** Tests logging records across slab boundaries. */
 class SlabEndTest {
     private static final int CREATES = 4_000;
     private final Rig rig = new Rig();

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Bytes of a snapshot and of the rows beside it: a change of them is a new version of the format. */
+/** Pins the snapshot and row encodings. Changing these bytes requires a new format version. */
 class SnapshotFormatTest {
     private static final String VERSION_1_BYTES = """
             01 07 05 69642dc3a9 0000000000001234 0e
@@ -36,7 +36,7 @@ class SnapshotFormatTest {
 
     private static final String SNAPSHOT_BYTES = "02" + VERSION_1_BYTES.substring(2) + "00 00";
 
-    /** Map, key and value of the rows that lead to segments. */
+    /** Map, key and value of the mark and name index rows. */
     private static final String NAME_ROWS = """
             8000000000000000 0000000000000004 04
             0 5f73797374656d2f5f7461626c65732f61 0000000000000006
@@ -45,7 +45,7 @@ class SnapshotFormatTest {
             0 74 0000000000000004
             """;
 
-    /** The same of segments. */
+    /** Map, key and value of the segment rows. */
     private static final String ROWS = """
             1 0000000000000001 010005732f742f300101e8078020d00f16040403020000000000""" + """
             00000500000000000000060500000000000011120000000000002122""" + """
@@ -55,7 +55,7 @@ class SnapshotFormatTest {
             1 0000000000000006 0100115f73797374656d2f5f7461626c65732f6104000000ea0f0c000000000000600200
             """;
 
-    /** The same of chunks. */
+    /** Map, key and value of the chunk rows. */
     private static final String CHUNK_ROWS = """
             7ffffffffffffffe 0000000000000009 010269
             7ffffffffffffffe 000000000000000b 010369
@@ -80,7 +80,7 @@ class SnapshotFormatTest {
                         (NAME_ROWS + ROWS + CHUNK_ROWS).lines().toList());
     }
 
-    /** Map, key and value of all rows but the entries of tables. */
+    /** Returns the map, key and value of all rows except table entries. */
     private static List<String> rows(SegmentsState state) {
         List<String> rows = new ArrayList<>();
         state.keyed()
@@ -132,7 +132,7 @@ class SnapshotFormatTest {
         SegmentsState state = replayed(RECORD_BYTES);
         Segment segment = state.find("s/t/0");
         if (segment == null) {
-            throw new AssertionError("no segment");
+            throw new AssertionError("segment not found");
         }
         for (int i = 0; i < Attributes.MAX_INLINE; i++) {
             segment.attributes.put(6, i, i, state.keyed());
@@ -193,7 +193,7 @@ class SnapshotFormatTest {
         ByteBuf unknown = bytes(SNAPSHOT_BYTES).setByte(0, 3);
         assertThatThrownBy(() -> Snapshot.read(unknown, new SegmentsState(1)))
                 .isInstanceOf(LogException.class)
-                .hasMessageContaining("its version is 3, this program knows 2");
+                .hasMessageContaining("unsupported version 3, expected 1 to 2");
     }
 
     @Test

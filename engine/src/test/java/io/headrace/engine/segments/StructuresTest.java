@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The packed structures against the collections that they stand in for. */
+/** Compares the packed data structures with equivalent standard collections. */
 class StructuresTest {
 
     @ParameterizedTest
@@ -103,7 +103,9 @@ class StructuresTest {
         }
         Extents.Dropped dropped = dropping(use);
         extents.dropBelow(extents.offset(900) + 1, length, dropped);
-        assertThat(extents.count()).as("the extent that holds the offset stays").isEqualTo(100);
+        assertThat(extents.count())
+                .as("the extent containing the offset is kept")
+                .isEqualTo(100);
         assertThat(use.oldest()).isEqualTo(extents.frame(0));
         Extents joined = new Extents();
         joined.add(0, 2, 7);
@@ -125,7 +127,7 @@ class StructuresTest {
 
             @Override
             public void inChunk(long chunk) {
-                throw new AssertionError("there is no chunk");
+                throw new AssertionError("unexpected piece in chunk " + chunk);
             }
         };
     }
@@ -139,7 +141,7 @@ class StructuresTest {
         assertThat(extents.replace(0, 10, 5, 1000)).isTrue();
         assertThat(extents.count()).isEqualTo(91);
         assertThat(extents.replace(1, 11, 5, 1100))
-                .as("continues the piece before")
+                .as("coalesced with the previous piece")
                 .isFalse();
         assertThat(extents.replace(1, 2, 5, 1300))
                 .as("after a gap in the chunk")

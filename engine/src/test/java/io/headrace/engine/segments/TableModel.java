@@ -14,7 +14,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What a partition with tables must do, said with the plainest means. Keys sort as buffers, which compare unsigned. */
+/** A simple reference model of a partition's tables. Keys are sorted in unsigned byte order. */
 final class TableModel {
     private static final int OVERHEAD = 17;
 
@@ -49,7 +49,7 @@ final class TableModel {
         return copy;
     }
 
-    /** The reply to a command; that to a walk has no token. */
+    /** Executes a command and returns the expected reply. Page replies omit the continuation token. */
     SegmentReply execute(SegmentCommand command) {
         String name = command.segment();
         Plain plain = tables.get(name);

@@ -25,14 +25,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Random commands on tables, slow logs, checkpoints, crashes and hand-overs against a {@link TableModel}. Checked are
- * every reply, that nothing is answered which a crash could still take back, and after each change of owner all entries.
+ * Runs random table commands, log stalls, checkpoints, crashes and handovers against a {@link TableModel}. Verifies
+ * every reply, that no reply exposes state a crash could roll back, and all entries after each owner change.
  */
 class TableModelTest {
     private static final int STEPS = 1500;
     private static final String[] NAMES = {"s/fixed_kvtable/0", "s/fixed_kvtable/1", "_system/_tables/a", "b"};
 
-    /** A command in work, with what the model answered and knew when it was executed. */
+    /** An in-flight command with the model's reply and state at execution time. */
     private record Asked(
             SegmentCommand command,
             Answer answer,
@@ -200,7 +200,7 @@ class TableModelTest {
         return kind == 0 ? plain.length + 1 : plain.length;
     }
 
-    /** The state that a crash leaves if the log has frames up to now. */
+    /** Records the state expected after a crash if all frames appended so far are durable. */
     private void remember() {
         Long oldest = history.floorKey(rig.log.lastDurable());
         if (oldest != null) {
@@ -235,7 +235,7 @@ class TableModelTest {
             } else {
                 assertThat(asked.answer.lost).as("%s", asked.command).isNull();
                 assertThat(rig.log.unsynced())
-                        .as("%s is unanswered", asked.command)
+                        .as("missing reply to %s", asked.command)
                         .isPositive();
             }
         }
@@ -253,19 +253,19 @@ class TableModelTest {
                 && isRefused(reply);
         if (!otherTable) {
             assertThat(plainReply.equals(asked.expected))
-                    .as("%s was answered with %s, not %s", asked.command, reply, asked.expected)
+                    .as("%s returned %s, expected %s", asked.command, reply, asked.expected)
                     .isTrue();
         }
         Plain plain = asked.plain;
         if (plain != null && rig.log.unsynced() > 0 && !isRefused(reply)) {
             Plain durable = durable().tables.get(asked.command.segment());
             assertThat(durable == null || durable.serial != plain.serial || durable.length >= asked.length)
-                    .as("answered before it is durable: %s", asked.command)
+                    .as("reply sent before commit: %s", asked.command)
                     .isTrue();
         }
     }
 
-    /** A token of a table that was deleted since is refused, which the model does not know. */
+    /** Tokens of deleted tables are rejected, which the model does not simulate. */
     private static boolean isRefused(SegmentReply reply) {
         return reply instanceof SegmentReply.OfTable of && of.reply() instanceof TableReply.BadArgument;
     }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tables as segments: what is the same as for others, and when replies leave. */
+/** Tests the segment operations of tables and the timing of their replies. */
 class TableSegmentsTest {
     private static final String TABLE = "s/t_kvtable/0.#epoch.0";
     private static final SegmentReply OK = SegmentReply.Ok.INSTANCE;
@@ -218,7 +218,7 @@ class TableSegmentsTest {
         assertThat(changes.reachedEnd()).isTrue();
     }
 
-    /** Puts an entry behind more removed ones than two turns pass over. */
+    /** Inserts an entry after more removed entries than a scan can skip in two turns. */
     private void putBehindRemoved(String key) {
         for (int first = 10_000; first < 35_000; first += 1_000) {
             List<ByteBuf> keys = IntStream.range(first, first + 1_000)
@@ -238,7 +238,7 @@ class TableSegmentsTest {
         put(key, "1");
     }
 
-    /** Asks for a walk that must not be answered in the turn in which it begins. */
+    /** Runs a scan and asserts that it does not complete in its first turn. */
     private TableReply walk(TableCommand command) {
         Answer answer = new Answer();
         rig.partition.submit(on(command), answer);

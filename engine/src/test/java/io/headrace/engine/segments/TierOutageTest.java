@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A disk that fails and comes back: data goes on to be taken, and all of it is there afterwards. */
+/** Tests that appends are accepted during a disk outage and that no data is lost. */
 class TierOutageTest {
     @TempDir
     Path directory;
@@ -22,21 +22,23 @@ class TierOutageTest {
     @Test
     void aDiskIsFullForAWhile() throws Exception {
         Path disk = Files.createDirectory(directory.resolve("disk"));
-        assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=16m", "tmpfs", disk.toString()), "only root can mount");
+        assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=16m", "tmpfs", disk.toString()), "mounting requires root");
         try {
             Path other = Files.write(disk.resolve("other"), new byte[14 << 20]);
             try (ChunkStorage storage = ChunkStorages.open(disk.resolve("tier2").toUri());
                     TieredPartition partition = new TieredPartition(storage)) {
                 partition.openBoth();
                 partition.appendToBoth(40);
-                partition.until("it says so", () -> partition.status.problem().contains("no room left"));
+                partition.until(
+                        "the full disk is reported",
+                        () -> partition.status.problem().contains("no room left"));
                 assertThat(partition.status.state()).isEqualTo(TierStatus.State.FAILING);
                 partition.check(TieredPartition.FIRST, 0);
                 partition.crash();
                 partition.openBoth();
                 partition.appendToBoth(1);
                 partition.until(
-                        "the next owner says so",
+                        "the next owner reports the full disk",
                         () -> partition.status.problem().contains("no room left"));
                 Files.delete(other);
                 partition.checkBoth();

@@ -29,8 +29,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition over a log in memory and a real long-term storage, whose answers come from threads of its own. The loop runs
- * on the test's thread, while the test waits. Remembers what was acknowledged.
+ * A test partition with an in-memory log and a real long-term storage that responds from its own threads. The event
+ * loop runs on the test thread while the test waits. Records all acknowledged data for verification.
  */
 final class TieredPartition implements AutoCloseable {
     static final String FIRST = "a/b/0";
@@ -45,10 +45,10 @@ final class TieredPartition implements AutoCloseable {
     private final MemoryLog log = new MemoryLog(tasks);
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
 
-    /** Whether the next direct buffer that the machine asks for is refused. */
+    /** Whether the next direct buffer allocation fails. */
     boolean refusesMemory;
 
-    /** Whether a refused buffer has cost the partition its owner. */
+    /** Whether the partition was lost because of a failed allocation. */
     boolean isLost;
 
     private @Nullable ChunkStorage storage;
@@ -56,7 +56,7 @@ final class TieredPartition implements AutoCloseable {
     private final MemoryBudget blocks;
     private final boolean inLockstep;
 
-    /** The time of a partition in lockstep, which passes only while there is nothing to do. */
+    /** Virtual time in lockstep mode. Advances only while the event loop is idle. */
     private long virtualMillis = 1_000_000;
 
     private final Random random = new Random(7);
@@ -64,7 +64,7 @@ final class TieredPartition implements AutoCloseable {
     private final Map<String, Long> numbers = new HashMap<>();
     TierStatus status = TierStatus.NEW;
 
-    /** How many segments that nobody uses the next owner keeps in memory. */
+    /** Number of idle segments that the next owner keeps in memory. */
     int idleSegments = 2;
 
     private Partition<SegmentCommand, SegmentReply> partition;
@@ -78,7 +78,7 @@ final class TieredPartition implements AutoCloseable {
         this(storage, options, blocks, false);
     }
 
-    /** For tests that count: neither the speed of the storage nor that of the test decides what happens first. */
+    /** Creates a partition whose task order is independent of storage and test speed, for tests that assert counts. */
     static TieredPartition inLockstep(@Nullable ChunkStorage storage, TierOptions options) {
         return new TieredPartition(storage, options, Tier.blocks(BLOCKS_BYTES, 1), true);
     }
@@ -115,7 +115,7 @@ final class TieredPartition implements AutoCloseable {
             @Override
             public void lost(Throwable cause) {
                 if (!(cause instanceof OutOfMemoryError)) {
-                    throw new AssertionError("the partition is lost", cause);
+                    throw new AssertionError("partition was lost unexpectedly", cause);
                 }
                 isLost = true;
             }
@@ -139,7 +139,7 @@ final class TieredPartition implements AutoCloseable {
                 new Partition<>("segments-0", machine, log, log, loop, this::now, new Random(1), bounds, listener);
         partition = fresh;
         fresh.start();
-        until("it serves", () -> serving);
+        until("the partition is serving", () -> serving);
         return fresh;
     }
 
@@ -150,7 +150,7 @@ final class TieredPartition implements AutoCloseable {
                 (self, method, arguments) -> {
                     if (refusesMemory && method.getName().equals("directBuffer")) {
                         refusesMemory = false;
-                        throw new OutOfMemoryError("as the test wants it");
+                        throw new OutOfMemoryError("injected failure");
                     }
                     return method.invoke(allocator, arguments);
                 });
@@ -160,13 +160,13 @@ final class TieredPartition implements AutoCloseable {
         return inLockstep ? virtualMillis : System.currentTimeMillis();
     }
 
-    /** Runs the loop until something holds. */
+    /** Runs the event loop until the condition is true. */
     void until(String what, BooleanSupplier condition) {
         long deadline = now() + TimeUnit.SECONDS.toMillis(LIMIT_SECONDS);
         long nextTick = now();
         while (!condition.getAsBoolean()) {
             if (now() > deadline) {
-                throw new AssertionError("it never happened: " + what + "; " + status);
+                throw new AssertionError("timed out waiting until " + what + "; " + status);
             }
             if (now() >= nextTick && serving) {
                 partition.tick();
@@ -190,20 +190,20 @@ final class TieredPartition implements AutoCloseable {
         }
     }
 
-    /** Ends this owner without notice and starts the next one. */
+    /** Crashes the current owner and starts a new one. */
     void crash() {
         partition.abort("crash");
         log.crash();
         partition = start();
     }
 
-    /** The same; the next owner has another storage, or none. */
+    /** Crashes the current owner and starts a new one with the given storage, which may be null. */
     void crashInto(@Nullable ChunkStorage next) {
         storage = next;
         crash();
     }
 
-    /** Submits a command without waiting for the answer. */
+    /** Submits a command without waiting for the reply. */
     Rig.Answer begin(SegmentCommand command) {
         return begin(command, new Rig.Answer());
     }
@@ -215,7 +215,7 @@ final class TieredPartition implements AutoCloseable {
 
     Rig.Answer ask(SegmentCommand command) {
         Rig.Answer answer = begin(command);
-        until("an answer to " + command, () -> !answer.isPending());
+        until(command + " completes", () -> !answer.isPending());
         assertThat(answer.lost).isNull();
         return answer;
     }
@@ -236,7 +236,7 @@ final class TieredPartition implements AutoCloseable {
         ask(new SegmentCommand.SetupAppend(segment, Rig.WRITER, Rig.CONNECTION));
     }
 
-    /** Makes a segment that belongs to a mirror, which writes to it like any writer here. */
+    /** Creates a mirrored segment whose mirror is the default test writer. */
     void openMirrored(String segment) {
         SegmentCommand.Create create = new SegmentCommand.Create(segment, 0, 0, 0);
         ask(new SegmentCommand.CreateMirrored(create, Rig.WRITER));
@@ -244,7 +244,7 @@ final class TieredPartition implements AutoCloseable {
         open(segment);
     }
 
-    /** Lets a mirrored segment begin some bytes behind its end; returns where. */
+    /** Skips the given number of bytes past the end of a mirrored segment and returns the new start offset. */
     int skip(String segment, int bytes) {
         content(segment).writeBytes(new byte[bytes]);
         int offset = length(segment);
@@ -268,7 +268,7 @@ final class TieredPartition implements AutoCloseable {
         contents.remove(source);
     }
 
-    /** Everything that was acknowledged, from an offset, must be read. */
+    /** Asserts that all acknowledged data from the given offset can be read back. */
     void check(String segment, int from) {
         byte[] expected = expected(segment);
         int at = from;
@@ -276,23 +276,23 @@ final class TieredPartition implements AutoCloseable {
             Rig.Answer answer = ask(new SegmentCommand.Read(segment, at, 1 << 20, Rig.CONNECTION));
             byte[] data = answer.data;
             if (data == null) {
-                throw new AssertionError("no data at " + at + " but " + answer.reply);
+                throw new AssertionError("expected data at offset " + at + ", got " + answer.reply);
             }
             for (int i = 0; i < data.length; i++) {
                 if (data[i] != expected[at + i]) {
-                    throw new AssertionError("the byte at " + (at + i) + " of " + segment + " is another one");
+                    throw new AssertionError("data mismatch at offset " + (at + i) + " of " + segment);
                 }
             }
             at += data.length;
         }
     }
 
-    /** What was acknowledged. */
+    /** Returns the segment's acknowledged data. */
     byte[] expected(String segment) {
         return content(segment).toByteArray();
     }
 
-    /** Memory that the state machine holds for data. */
+    /** Returns the buffer memory used by the state machine, in bytes. */
     long memoryBytes() {
         return allocator.metric().usedDirectMemory() + allocator.metric().usedHeapMemory();
     }
@@ -303,31 +303,31 @@ final class TieredPartition implements AutoCloseable {
 
     void untilFlushed() {
         until(
-                "all is in chunks",
+                "all data is flushed",
                 () -> status.state() == TierStatus.State.RUNNING && status.logBytes() == 0 && status.chunks() > 0);
     }
 
-    /** The oldest frame that the log still has. */
+    /** Returns the oldest frame retained in the log. */
     long firstFrame() {
         return log.firstFrame();
     }
 
-    /** The newest frame of the log. */
+    /** Returns the newest durable frame. */
     long lastFrame() {
         return log.lastDurable();
     }
 
-    /** The log wants its room back up to a frame. */
+    /** Requests that log space below the given frame be reclaimed. */
     void reclaimBelow(long frame) {
         log.reclaimBelow = frame;
     }
 
-    /** Frames that are kept in the log. */
+    /** Returns the number of frames retained in the log. */
     long framesKept() {
         return log.lastDurable() - log.firstFrame() + 1;
     }
 
-    /** How many frames have been read back from the log, those that were read again counted again. */
+    /** Returns the number of frames read back from the log, including repeated reads. */
     int framesRead() {
         return log.reads;
     }
@@ -337,7 +337,7 @@ final class TieredPartition implements AutoCloseable {
         open(SECOND);
     }
 
-    /** Appends much to the first segment and a little to the second, some times. */
+    /** Repeatedly appends a large block to the first segment and a small one to the second. */
     void appendToBoth(int times) {
         for (int i = 0; i < times; i++) {
             append(FIRST, 100_000);
@@ -345,7 +345,7 @@ final class TieredPartition implements AutoCloseable {
         }
     }
 
-    /** Everything must be in chunks, and be what was acknowledged, for an owner that has nothing else, too. */
+    /** Waits for a full flush, then verifies both segments before and after a crash. */
     void checkBoth() {
         untilFlushed();
         check(FIRST, 0);
@@ -355,7 +355,7 @@ final class TieredPartition implements AutoCloseable {
         check(SECOND, 0);
     }
 
-    /** Appends, merges, truncates, deletes, crashes; after each everything must be there, in whatever tier. */
+    /** Runs appends, merges, truncations, deletions and crashes, verifying the data across both tiers. */
     static void live(ChunkStorage storage) {
         try (TieredPartition partition = new TieredPartition(storage)) {
             partition.open("a/b/0");
@@ -392,10 +392,10 @@ final class TieredPartition implements AutoCloseable {
             partition.crash();
             partition.check("a/b/0", cut);
             partition.check("a/b/2", 0);
-            partition.until("the log is cut", () -> partition.firstFrame() > 1);
+            partition.until("the log is truncated", () -> partition.firstFrame() > 1);
             partition.ask(new SegmentCommand.Delete("a/b/0"));
             partition.ask(new SegmentCommand.Delete("a/b/2"));
-            partition.until("no chunk is left", () -> partition.status.chunks() == 0);
+            partition.until("all chunks are deleted", () -> partition.status.chunks() == 0);
         }
     }
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Data of a partition on its way through long-term storage, and back; over files. */
+/** Tests flushing to and reading from file-based long-term storage. */
 class TieredPartitionTest {
     @TempDir
     Path directory;
@@ -75,7 +75,7 @@ class TieredPartitionTest {
             partition.crash();
             partition.check("a/b/0", begin);
             partition.ask(new SegmentCommand.Delete("a/b/0"));
-            partition.until("no chunk is left", () -> partition.status.chunks() == 0);
+            partition.until("all chunks are deleted", () -> partition.status.chunks() == 0);
         }
     }
 
@@ -87,14 +87,18 @@ class TieredPartitionTest {
             for (int i = 0; i < 20; i++) {
                 partition.append("a/b/0", 100_000);
             }
-            partition.until("it says so", () -> partition.status.logBytes() == partition.length("a/b/0"));
+            partition.until(
+                    "all data is reported as unflushed",
+                    () -> partition.status.logBytes() == partition.length("a/b/0"));
             assertThat(partition.status.state()).isEqualTo(TierStatus.State.NONE);
             partition.crashInto(null);
             partition.check("a/b/0", 0);
             partition.crashInto(storage);
             partition.untilFlushed();
             partition.crashInto(null);
-            partition.until("it is refused", () -> partition.status.state() == TierStatus.State.WRONG_STORAGE);
+            partition.until(
+                    "the storage mismatch is detected",
+                    () -> partition.status.state() == TierStatus.State.WRONG_STORAGE);
             assertThat(partition.status.problem()).contains("started without long-term storage");
             partition.crashInto(storage);
             partition.check("a/b/0", 0);
@@ -109,12 +113,12 @@ class TieredPartitionTest {
             partition.open("a/b/quiet");
             partition.open("a/b/busy");
             partition.append("a/b/quiet", 100);
-            // Half of these is more than the hundred that a partition may keep once nothing is written to it.
+            // Half of this count exceeds the 100 frames that an idle partition may retain.
             int frames = 300;
             for (int i = 0; i < frames; i++) {
                 partition.append("a/b/busy", 64 << 10);
             }
-            partition.until("most of the log is given back", () -> partition.framesKept() < frames / 2);
+            partition.until("most of the log is truncated", () -> partition.framesKept() < frames / 2);
             partition.check("a/b/quiet", 0);
         }
     }
@@ -135,7 +139,7 @@ class TieredPartitionTest {
             }
             partition.ask(new SegmentCommand.Delete("a/b/gone"));
             int all = partition.length("a/b/quiet") + partition.length("a/b/busy");
-            partition.until("it says what is in the log", () -> partition.status.logBytes() == all);
+            partition.until("all data is reported as unflushed", () -> partition.status.logBytes() == all);
             assertThat(partition.status.chunks()).isZero();
 
             partition.crash();
@@ -143,10 +147,10 @@ class TieredPartitionTest {
             partition.open("a/b/busy");
             partition.reclaimBelow(partition.lastFrame() - frames / 2);
             partition.until(
-                    "what is in the way moves",
+                    "the data blocking reclamation is flushed",
                     () -> partition.status.chunks() > 0 && partition.status.logBytes() < all - frames / 2 * (64 << 10));
             partition.append("a/b/busy", 100);
-            partition.until("the log can be truncated", () -> partition.framesKept() < frames);
+            partition.until("the log is truncated", () -> partition.framesKept() < frames);
             partition.check("a/b/quiet", 0);
             partition.check("a/b/busy", 0);
         }
@@ -169,7 +173,8 @@ class TieredPartitionTest {
                 partition.crash();
             }
             partition.reclaimBelow(old + 1);
-            partition.until("it moves", () -> partition.status.chunks() > 0 && partition.status.logBytes() == 0);
+            partition.until(
+                    "the data is flushed", () -> partition.status.chunks() > 0 && partition.status.logBytes() == 0);
             partition.check("a/b/target", 0);
         }
     }
@@ -186,18 +191,19 @@ class TieredPartitionTest {
             }
             partition.crash();
             partition.open("a/b/busy");
-            partition.until("the storage is known", () -> partition.status.state() == TierStatus.State.RUNNING);
+            partition.until(
+                    "the storage identity is verified", () -> partition.status.state() == TierStatus.State.RUNNING);
             int read = partition.framesRead();
             partition.reclaimBelow(Long.MAX_VALUE);
             for (int i = 0; i < frames; i++) {
                 partition.append("a/b/busy", 64 << 10);
-                // For each new frame the storage takes two: else new ones would leave memory.
+                // Flush two frames per appended frame; otherwise new frames would be evicted.
                 long left = frames - i + 32L;
                 partition.until("the storage keeps up", () -> partition.status.logBytes() < left * (64 << 10));
             }
             partition.untilFlushed();
             assertThat(partition.framesRead() - read)
-                    .as("frames that were there before, and few others")
+                    .as("mostly pre-crash frames are reloaded")
                     .isBetween(frames / 2, frames + frames / 4);
             partition.check("a/b/busy", 0);
         }
@@ -217,15 +223,16 @@ class TieredPartitionTest {
             partition.crash();
             partition.open("a/b/busy");
             partition.open("a/b/small");
-            // Until then nothing looks at new data, and what comes meanwhile counts as old.
-            partition.until("the storage is known", () -> partition.status.state() == TierStatus.State.RUNNING);
+            // Data appended before tiering has started is treated as old.
+            partition.until(
+                    "the storage identity is verified", () -> partition.status.state() == TierStatus.State.RUNNING);
             int read = partition.framesRead();
             partition.reclaimBelow(1);
             partition.append("a/b/small", 100);
             for (int i = 0; i < frames; i++) {
                 partition.append("a/b/busy", 64 << 10);
-                // The first one shows where new data begins.
-                partition.until("new data moves", () -> partition.status.logBytes() < (frames + 3L) * (64 << 10));
+                // The first append only establishes where new data starts.
+                partition.until("new data is flushed", () -> partition.status.logBytes() < (frames + 3L) * (64 << 10));
             }
             assertThat(partition.status.logBytes()).isGreaterThan((long) frames * (64 << 10));
             assertThat(partition.framesRead()).isEqualTo(read);
@@ -237,7 +244,7 @@ class TieredPartitionTest {
         }
     }
 
-    /** Though it has more data than a segment that moves. Only one that is open until its data is the oldest would move. */
+    /** The transaction exceeds the flush size, but would be flushed only if its data became the oldest in the log. */
     @Test
     void anAbortedTransactionNeverMovesFromALogThatIsNearlyFull() {
         String transaction = "a/b/busy#transaction.00000000000000000000000000000001";
@@ -246,12 +253,15 @@ class TieredPartitionTest {
                 TieredPartition partition = TieredPartition.inLockstep(storage, options)) {
             partition.open("a/b/busy");
             partition.open(transaction);
-            partition.until("the storage is known", () -> partition.status.state() == TierStatus.State.RUNNING);
+            partition.until(
+                    "the storage identity is verified", () -> partition.status.state() == TierStatus.State.RUNNING);
             partition.reclaimBelow(1);
             for (int i = 0; i < 20; i++) {
                 partition.append(transaction, 128 << 10);
                 partition.append("a/b/busy", 64 << 10);
-                partition.until("the other moves", () -> partition.status.logBytes() == partition.length(transaction));
+                partition.until(
+                        "the parent segment is flushed",
+                        () -> partition.status.logBytes() == partition.length(transaction));
             }
             partition.ask(new SegmentCommand.Delete(transaction));
             partition.reclaimBelow(Long.MAX_VALUE);
@@ -273,7 +283,7 @@ class TieredPartitionTest {
                 partition.append("a/b/tiny", 100);
                 partition.append("a/b/busy", 64 << 10);
             }
-            partition.until("most of the log is given back", () -> partition.framesKept() < frames / 2);
+            partition.until("most of the log is truncated", () -> partition.framesKept() < frames / 2);
             partition.check("a/b/tiny", 0);
         }
     }
@@ -287,7 +297,7 @@ class TieredPartitionTest {
             for (int i = 0; i < frames; i++) {
                 partition.append("a/b/0", 100);
             }
-            partition.until("most of the log is given back", () -> partition.framesKept() < frames / 2);
+            partition.until("most of the log is truncated", () -> partition.framesKept() < frames / 2);
             partition.crash();
             partition.check("a/b/0", 0);
         }
@@ -297,7 +307,7 @@ class TieredPartitionTest {
     void aFrameIsNotReadBackAnewForEachSegmentThatHasALittleInIt() {
         int segments = 100;
         int rounds = 40;
-        // There is memory for all that is gathered: else a frame is read again for what had no room the first time.
+        // Allow enough memory for all batches; otherwise frames are reloaded for the data that did not fit.
         TierLimits limits = new TierLimits(256 << 10, 16 << 20, 1 << 20, 4, 2, 200, 3);
         TierOptions options = new TierOptions(64 << 10, 20, 1 << 20, limits);
         try (ChunkStorage storage = fileStorage();
@@ -310,7 +320,7 @@ class TieredPartitionTest {
             partition.crashInto(storage);
             int before = partition.framesRead();
             partition.untilFlushed();
-            // Anew for each segment would be some eighty times as many.
+            // Reloading frames per segment would take about 80 times as many reads.
             assertThat(partition.framesRead() - before).isBetween(segments * rounds / 2, segments * rounds * 5 / 4);
             partition.check("a/b/0", 0);
             partition.check("a/b/" + (segments - 1), 0);
@@ -355,22 +365,22 @@ class TieredPartitionTest {
             partition.untilFlushed();
             partition.crash();
             partition.check("a/b/0", 0);
-            partition.until("the miss is told", () -> partition.status.misses() == 1);
+            partition.until("the miss is reported", () -> partition.status.misses() == 1);
             assertThat(partition.status.hits()).isZero();
             partition.check("a/b/0", 0);
-            partition.until("the hit is told", () -> partition.status.hits() == 1);
+            partition.until("the hit is reported", () -> partition.status.hits() == 1);
             assertThat(partition.status.misses()).isEqualTo(1);
         }
     }
 
-    /** Has room when its read is deferred, and fails whoever is about to answer it. */
+    /** A receiver that has capacity when its read is deferred, but throws when the read is re-executed. */
     private static final class FailingReceiver extends Rig.Answer implements ReplyRoom {
         private boolean asked;
 
         @Override
         public int bytes() {
             if (asked) {
-                throw new IllegalStateException("as the test wants it");
+                throw new IllegalStateException("injected failure");
             }
             asked = true;
             return 1;
@@ -391,7 +401,7 @@ class TieredPartitionTest {
             SegmentCommand read = new SegmentCommand.Read("a/b/0", 0, 100_000, Rig.CONNECTION);
             Rig.Answer failing = partition.begin(read, new FailingReceiver());
             Rig.Answer behind = partition.begin(read);
-            partition.until("both are told", () -> !failing.isPending() && !behind.isPending());
+            partition.until("both reads complete", () -> !failing.isPending() && !behind.isPending());
             assertThat(failing.lost).isNotNull();
             assertThat(behind.data).isEqualTo(partition.expected("a/b/0"));
         }
@@ -407,11 +417,11 @@ class TieredPartitionTest {
             partition.crash();
             SegmentCommand read = new SegmentCommand.Read("a/b/0", 0, 100_000, Rig.CONNECTION);
             Rig.Answer first = partition.begin(read);
-            partition.until("the first one waits", () -> partition.status.misses() == 1);
+            partition.until("the first read is waiting", () -> partition.status.misses() == 1);
             List<Rig.Answer> others = IntStream.range(0, Connections.MAX_WAITING_READS)
                     .mapToObj(i -> partition.begin(read))
                     .toList();
-            partition.until("there is one too many", () -> !first.isPending());
+            partition.until("the oldest read is evicted", () -> !first.isPending());
             assertThat(first.data).isEmpty();
             assertThat(others).allMatch(Rig.Answer::isPending);
             partition.begin(new SegmentCommand.Disconnected(Rig.CONNECTION));
@@ -419,7 +429,7 @@ class TieredPartitionTest {
         }
     }
 
-    /** A storage that takes everything, and fails to read any of it. */
+    /** Wraps a storage so that all reads fail. */
     private static ChunkStorage unreadable(ChunkStorage storage) {
         return (ChunkStorage) Proxy.newProxyInstance(
                 ChunkStorage.class.getClassLoader(), new Class<?>[] {ChunkStorage.class}, (self, method, arguments) -> {
@@ -433,7 +443,7 @@ class TieredPartitionTest {
     }
 
     private static void refuse(Object executor, Object callback) {
-        StorageException refusal = new StorageException(Kind.UNAVAILABLE, "as the test wants it");
+        StorageException refusal = new StorageException(Kind.UNAVAILABLE, "injected failure");
         ((CallbackExecutor) executor).execute(() -> ((Callback<?>) callback).failed(refusal));
     }
 
@@ -444,18 +454,18 @@ class TieredPartitionTest {
                 TieredPartition partition = new TieredPartition(storage)) {
             partition.open("a/b/0");
             partition.append("a/b/0", 100_000);
-            partition.until("it is in a chunk", () -> partition.status.chunks() == 1);
+            partition.until("the first segment is flushed", () -> partition.status.chunks() == 1);
             partition.ask(new SegmentCommand.Delete("a/b/0"));
-            partition.until("that cannot be deleted", () -> !kept.isEmpty());
+            partition.until("deleting the first chunk fails", () -> !kept.isEmpty());
             partition.open("a/b/1");
             partition.append("a/b/1", 100_000);
-            partition.until("the next one has a chunk, too", () -> partition.status.chunks() == 2);
+            partition.until("the second segment is flushed", () -> partition.status.chunks() == 2);
             partition.ask(new SegmentCommand.Delete("a/b/1"));
-            partition.until("that one is deleted", () -> partition.status.chunks() == 1);
+            partition.until("the second chunk is deleted", () -> partition.status.chunks() == 1);
         }
     }
 
-    /** They are listed by the five hundred. */
+    /** Creates more orphans than fit in one listing page of 500. */
     @Test
     void norDoesOneThatAFormerOwnerHasLeft() throws IOException {
         try (ChunkStorage storage = keepingTheFirst(fileStorage(), new ArrayList<>());
@@ -468,7 +478,7 @@ class TieredPartitionTest {
                 Files.createFile(chunks.resolve(number + "-0"));
             }
             partition.crash();
-            partition.until("its own and that one are left", () -> count(chunks) == 2);
+            partition.until("only the live chunk and the undeletable orphan remain", () -> count(chunks) == 2);
         }
     }
 
@@ -482,7 +492,7 @@ class TieredPartitionTest {
         return Objects.requireNonNull(chunks.toFile().list()).length;
     }
 
-    /** A storage that never deletes the first chunk that it is to delete, whose name it tells. */
+    /** Wraps a storage so that the first chunk passed to delete can never be deleted. Adds its name to {@code kept}. */
     private static ChunkStorage keepingTheFirst(ChunkStorage storage, List<Object> kept) {
         return (ChunkStorage) Proxy.newProxyInstance(
                 ChunkStorage.class.getClassLoader(), new Class<?>[] {ChunkStorage.class}, (self, method, arguments) -> {

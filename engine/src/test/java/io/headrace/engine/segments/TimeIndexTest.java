@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Where data of a time is, and when data came: by itself, and as segments keep it. */
+/** Tests lookups between offsets and append times, both directly and through segment commands. */
 class TimeIndexTest {
     private static final long HOUR = 3_600;
     private static final long DAY = 24 * HOUR;
@@ -27,7 +27,7 @@ class TimeIndexTest {
         rig.close();
     }
 
-    /** Offset of the first byte of each second in which data came. */
+    /** Maps each second with appends to its first offset. */
     private final TreeMap<Long, Long> all = new TreeMap<>();
 
     private TimeIndex index = new TimeIndex();
@@ -45,7 +45,9 @@ class TimeIndexTest {
     }
 
     private void isExactAt(long second) {
-        assertThat(index.offsetAt(1000 * second, length)).as("at %d", second).isEqualTo(expectedAt(second));
+        assertThat(index.offsetAt(1000 * second, length))
+                .as("offset at second %d", second)
+                .isEqualTo(expectedAt(second));
     }
 
     @Test
@@ -86,7 +88,7 @@ class TimeIndexTest {
         assertThat(index.capacity()).isLessThanOrEqualTo(1_024);
     }
 
-    /** A terabyte, written over a month. */
+    /** Simulates a terabyte written over a month. */
     @Test
     void anEventIsKnownNearEachOffset() {
         Random random = new Random(4);
@@ -108,7 +110,7 @@ class TimeIndexTest {
         assertThat(index.capacity()).isLessThanOrEqualTo(2_048);
     }
 
-    /** Whoever reads from there misses nothing, and whoever deletes up to there deletes nothing that is newer. */
+    /** Reading from the returned offset must not miss data, and truncating at it must not delete newer data. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
     void noDataOfTheTimeLiesBeforeTheOffset(int seed) {
@@ -209,7 +211,7 @@ class TimeIndexTest {
         assertThat(at("s", 1_010)).isEqualTo(new SegmentReply.OffsetAtTime(10, true));
     }
 
-    /** It is logged as several records, of which only the last one has the time. */
+    /** A large append is logged as several records, and only the last one carries the time. */
     @Test
     void aLargeAppendIsFoundAtItsBeginning() {
         rig.open("s");

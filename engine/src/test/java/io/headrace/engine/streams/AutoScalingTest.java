@@ -37,7 +37,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Streams that follow their load. The target is 10 events/s. */
+/** Tests auto-scaling with a target rate of 10 events/s. */
 class AutoScalingTest {
     private static final int EVENTS = 2;
     private static final long MINUTE = 60_000;
@@ -46,7 +46,7 @@ class AutoScalingTest {
         return StreamConfiguration.of(new ScalingPolicy(ScalingPolicy.Type.BY_RATE_IN_EVENTS_PER_SEC, 10, 3, min));
     }
 
-    /** A stream that was created with {@code segments}, and must have {@code min} at least. */
+    /** Creates a stream with {@code segments} initial segments and a minimum of {@code min}. */
     private static Rig rig(int segments, int min) {
         Rig rig = new Rig();
         rig.ask(new StreamCommand.CreateScope("s"));
@@ -73,7 +73,7 @@ class AutoScalingTest {
         return Load.silence(EVENTS, 20 * MINUTE, rig.now);
     }
 
-    /** A report, and all that comes of it. */
+    /** Reports a load and runs the resulting work to completion. */
     private static void report(Rig rig, long segmentId, Load load) {
         assertThat(rig.ask(new ReportLoad(S, segmentId, load))).isEqualTo(Accepted.INSTANCE);
         rig.settle();
@@ -123,7 +123,7 @@ class AutoScalingTest {
         rig.pass(5 * MINUTE);
         report(rig, 3, silent(rig));
         assertThat(of(rig, 3).coldUntilMillis()).isEqualTo(Long.MAX_VALUE);
-        assertThat(current(rig, S)).as("not neighbours").hasSize(4);
+        assertThat(current(rig, S)).as("cold segments are not adjacent").hasSize(4);
         report(rig, 2, low(rig));
         assertThat(current(rig, S)).containsExactly("0@0", "4@1");
         assertThat(decisions(rig)).last().isEqualTo(new Merge(List.of(1L, 2L, 3L), Reason.LOW));
@@ -193,7 +193,7 @@ class AutoScalingTest {
         assertThat(rig.ask(new ReportLoad(new StreamName("none", "a"), 0, hot(rig))))
                 .isEqualTo(Accepted.INSTANCE);
         assertThat(current(rig, S)).containsExactly("0@0", "1@0");
-        assertThat(rig.logged()).as("nothing is written down").isEqualTo(logged);
+        assertThat(rig.logged()).as("no records are logged").isEqualTo(logged);
         rig.ask(new StreamCommand.SealStream(S));
         report(rig, 0, hot(rig));
         report(rig, 0, silent(rig));
@@ -214,7 +214,7 @@ class AutoScalingTest {
         assertThat(scaling(rig).verdicts()).isEmpty();
     }
 
-    /** A stream has one change at a time: what cannot be done at once is decided again when the stream is free. */
+    /** A stream runs one change at a time, so a blocked decision is re-evaluated when the stream becomes available. */
     @Test
     void aBusyStreamScalesLater() {
         Rig rig = rig(2, 1);
@@ -234,13 +234,13 @@ class AutoScalingTest {
         report(rig, 0, silent(rig));
         rig.submit(new StreamCommand.Scale(S, Set.of(2L), ranges(2.0 / 3, 0.8, 0.8, 1)));
         rig.submit(new ReportLoad(S, 1, silent(rig)));
-        assertThat(of(rig, 1).coldUntilMillis()).as("marked at once").isEqualTo(Long.MAX_VALUE);
+        assertThat(of(rig, 1).coldUntilMillis()).as("marked cold immediately").isEqualTo(Long.MAX_VALUE);
         rig.now += 60 * MINUTE;
         rig.settle();
         assertThat(current(rig, S)).containsExactly("5@2", "3@1", "4@1");
     }
 
-    /** Nobody reports silence again. */
+    /** An idle segment is reported only once, so the merge must be retried without a new report. */
     @Test
     void aMergeWaitsForRoom() {
         Rig rig = new Rig(0, StreamsOptions.of(0, 1).withHeapBytes(40_000));
@@ -256,7 +256,7 @@ class AutoScalingTest {
         }
         report(rig, 1, silent(rig));
         assertThat(latest(rig, 1)).isEqualTo(new None(Reason.BUSY));
-        assertThat(of(rig, 1).coldUntilMillis()).as("marked at once").isEqualTo(Long.MAX_VALUE);
+        assertThat(of(rig, 1).coldUntilMillis()).as("marked cold immediately").isEqualTo(Long.MAX_VALUE);
         rig.pass(1_000);
         assertThat(current(rig, S)).containsExactly("0@0", "1@0");
         transactions.forEach(id -> rig.ask(new StreamCommand.AbortTransaction(other, id)));
@@ -272,11 +272,12 @@ class AutoScalingTest {
         rig.submit(new ReportLoad(S, 1, hot(rig)));
         rig.now += 11 * MINUTE;
         rig.settle();
-        assertThat(current(rig, S)).as("one is gone, the other report too old").containsExactly("2@1", "1@0");
+        assertThat(current(rig, S))
+                .as("one segment was replaced and the other's report is stale")
+                .containsExactly("2@1", "1@0");
         assertThat(latest(rig, 1)).isEqualTo(new None(Reason.TOO_OLD));
     }
 
-    /** Each change of a busy stream gets its turn. */
     @Test
     void commitsDoNotKeepAStreamFromScaling() {
         Rig rig = rig(1, 1);
@@ -295,7 +296,7 @@ class AutoScalingTest {
         assertThat(scaling(rig).segments()).hasSize(2);
     }
 
-    /** After a rolling commit the segments are others. */
+    /** A rolling commit replaces all segments. */
     @Test
     void aRollingCommitForgetsColdness() {
         Rig rig = rig(2, 1);
@@ -312,7 +313,7 @@ class AutoScalingTest {
         assertThat(current(rig, S)).hasSize(3);
     }
 
-    /** The owner dies at any point between the report and the end of the scale. */
+    /** Crashes the owner at every step between the report and the end of scaling. */
     @Test
     void crashes() {
         for (int crashAt = 1; ; crashAt++) {
@@ -332,7 +333,7 @@ class AutoScalingTest {
         }
     }
 
-    /** A silent segment says so once: if that was not acted on in time, the next owner does. */
+    /** An idle segment is reported only once, so the next owner must start the pending merge. */
     @Test
     void silenceIsNotForgotten() {
         Rig rig = rig(3, 1);
@@ -372,7 +373,7 @@ class AutoScalingTest {
         assertThat(scaling(rig).verdicts()).isEqualTo(verdicts);
     }
 
-    /** A marker is renewed as long as the load stays low; that is no news. */
+    /** The marker is renewed while the load stays low, but renewals are not recorded as decisions. */
     @Test
     void lowLoadIsNewsOnce() {
         Rig rig = rig(2, 1);
@@ -416,7 +417,10 @@ class AutoScalingTest {
         assertThat(scaling(rig).segments()).hasSize(1).allMatch(s -> s.latest() == null && s.coldUntilMillis() == 0);
     }
 
-    /** Commands, reports and crashes in any order: segments stay in step with the graph, and nothing gets stuck. */
+    /**
+     * Under random commands, reports and crashes, the segments stay consistent with the epoch graph and all work
+     * completes.
+     */
     @Test
     void faultsAndCrashes() {
         int epochs = 0;

@@ -9,7 +9,7 @@ import io.headrace.engine.streams.api.StreamReply.Segments;
 import io.headrace.engine.streams.epochs.EpochExamples;
 import java.util.List;
 
-/** Short words for what tests say often. */
+/** Shared helpers for {@code streams} partition tests. */
 final class Commands {
     static final StreamName S = new StreamName("s", "a");
 
@@ -23,7 +23,7 @@ final class Commands {
         return new StreamCommand.CreateStream(stream, fixed(segments));
     }
 
-    /** A rig with the scope {@code s} and the stream {@code s/a}. */
+    /** Creates a test partition with scope {@code s} and stream {@code s/a}. */
     static Rig withStream(int segments) {
         Rig rig = new Rig();
         rig.ask(new StreamCommand.CreateScope("s"));

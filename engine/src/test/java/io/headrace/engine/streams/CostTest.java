@@ -21,11 +21,11 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What things cost, in bytes logged, calls made and questions for the time, does not grow with what else there is. */
+/** Verifies that operation costs (logged bytes, calls and clock reads) do not grow with the size of the state. */
 class CostTest {
     private static final int MANY = 1_000;
 
-    /** What a rig has done since the last look. */
+    /** Measures partition activity since the last reading. */
     private static final class Meter {
         private final Rig rig;
         private int bytes;
@@ -37,7 +37,7 @@ class CostTest {
             read();
         }
 
-        /** Bytes, calls, questions. */
+        /** Returns the number of logged bytes, calls and clock reads. */
         List<Integer> read() {
             int calledNow = rig.segmentCalls.size() + rig.streamCalls.size();
             List<Integer> since = List.of(rig.loggedBytes() - bytes, calledNow - calls, rig.asked - asked);
@@ -52,7 +52,7 @@ class CostTest {
         return ((TransactionCreated) rig.ask(new StreamCommand.CreateTransaction(S, 600_000))).transaction();
     }
 
-    /** Opens, pings, asks about, commits and aborts transactions, and lets a tick pass. */
+    /** Measures creating, pinging, querying, committing and aborting a transaction, and one tick. */
     private static List<List<Integer>> costs(Rig rig) {
         List<List<Integer>> costs = new ArrayList<>();
         Meter meter = new Meter(rig);
@@ -72,7 +72,7 @@ class CostTest {
         rig.settle();
         assertThat(rig.ask(new StreamCommand.GetTransactionState(S, other))).isEqualTo(TransactionState.ABORTED);
         costs.add(meter.read());
-        // The first one may find something to be done.
+        // Exclude the first tick, which may have pending work.
         rig.tick();
         meter.read();
         rig.tick();
@@ -107,7 +107,7 @@ class CostTest {
         assertThat(meter.read()).isEqualTo(alone);
     }
 
-    /** Outcomes of a day are looked at from the oldest on, and no further than is needed. */
+    /** Expiry scans from the oldest outcome and stops as early as possible. */
     @Test
     void outcomesAreForgottenOneByOne() {
         long enough = Long.MAX_VALUE;
@@ -139,7 +139,7 @@ class CostTest {
         rig.machine.apply(RowCodec.PUT, body, 1, 0);
     }
 
-    /** However many streams there were, and no segment name is used again all the same. */
+    /** The state stays bounded for any number of deleted streams, and segment names are still never reused. */
     @Test
     void numbersOfFormerStreamsAreBounded() {
         Rig rig = withStream(1);
@@ -147,7 +147,7 @@ class CostTest {
             put(rig, new Row.RetiredRow(new StreamName("s", "gone" + i), i == 1 ? 7 : 3));
         }
         rig.snapshot();
-        // Two go, for it has a mark stream.
+        // Deleting the stream also deletes its mark stream, so two names are evicted.
         rig.ask(new StreamCommand.SealStream(S));
         rig.ask(new StreamCommand.DeleteStream(S));
         assertThat(rig.rows(Row.RetiredRow.class))
@@ -195,7 +195,7 @@ class CostTest {
         return ((StreamReply.Segments) segments).segments().get(0).id();
     }
 
-    /** A stream with more than half of all outcomes makes room for its own new ones. */
+    /** A stream that holds more than half of all outcomes evicts its own. */
     @Test
     void aBusyStreamDisplacesNoOutcomesOfOthers() {
         StreamName busy = new StreamName("s", "busy");
@@ -220,7 +220,7 @@ class CostTest {
         rig.tickAfter(1_000);
     }
 
-    /** A job that is restored from an old savepoint commits its transactions again, and must learn that they were. */
+    /** A job restored from an old savepoint recommits its transactions and must find them committed. */
     @Test
     void outcomesOfABusyStreamAreRemembered() {
         Rig rig = withStream(1);
@@ -232,7 +232,9 @@ class CostTest {
                 .isEqualTo(TransactionState.COMMITTED);
     }
 
-    /** However many streams there are. A former owner may have had a larger heap, and left more. */
+    /**
+     * The limit applies to any number of streams, even if a previous owner with a larger heap retained more outcomes.
+     */
     @Test
     void outcomesOfAllStreamsAreBounded() {
         Rig rig = new Rig(0, StreamsOptions.of(0, 1).withHeapBytes(1 << 20));
@@ -246,7 +248,7 @@ class CostTest {
         UUID newest = open(rig);
         commit(rig, newest);
         rig.tick();
-        // Each stream takes as much as two outcomes.
+        // The per-stream overhead equals two outcomes.
         assertThat(rig.rows(Row.CompletedRow.class))
                 .hasSize(most - 2 * 101)
                 .extracting(Row.CompletedRow::id)

@@ -29,8 +29,8 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /**
- * All workflows in a row, with the owner of the partition dying at any point, and with answers lost, doubled and late:
- * whatever happens, callers who come again see the same in the end.
+ * Runs all workflows in sequence with owner crashes and lost, duplicated or delayed replies. Callers that retry must
+ * always observe the same results.
  */
 class CrashTest {
     private static final UUID GROUP = new UUID(4, 4);
@@ -75,7 +75,7 @@ class CrashTest {
         }
     }
 
-    /** What can be seen at the end of each chapter. */
+    /** Runs the scenario and returns the state observed after each phase. */
     private static List<Object> story(Rig rig) {
         List<Object> seen = new ArrayList<>();
         rig.ask(new StreamCommand.CreateScope("s"));

@@ -31,14 +31,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The decision as a function. Rates are compared with a target of 10 events/s unless a test says otherwise. */
+/** Tests {@link ScaleRule}. The target rate is 10 events/s unless stated otherwise. */
 class DecisionTest {
     private static final long NOW = 100_000_000;
     private static final long MINUTE = 60_000;
     private static final ScaleLimits LIMITS = ScaleLimits.DEFAULT;
     private static final int EVENTS = 2;
 
-    /** The stream's segments: 0 to 3 with a quarter each. */
+    /** Segments 0 to 3, each covering a quarter of the key space. */
     private final Epoch epoch = epoch(4);
 
     private ScalingPolicy policy = policy(10, 4, 1);
@@ -87,13 +87,13 @@ class DecisionTest {
 
     @ParameterizedTest(name = "{0} {1} {2} after {3} min: {4}")
     @CsvSource({
-        // Border of each rule, at it and above it.
+        // At and just above each threshold.
         "50, 20, 10, 10.01, WITHIN_LIMITS",
         "50.1, 20, 10, 10.01, BURST",
         "50, 20.1, 10, 10.01, HIGH",
         "50, 20, 10.1, 10.01, ABOVE_TARGET",
         "50.1, 20.1, 10.1, 10.01, BURST",
-        // Nothing happens before the cool-down has passed.
+        // No scaling during the cooldown.
         "500, 500, 500, 10, COOLING_DOWN",
         "500, 500, 500, 0, COOLING_DOWN",
         "1, 1, 1, 10, COOLING_DOWN",
@@ -102,7 +102,7 @@ class DecisionTest {
         "10, 1, 1, 60, WITHIN_LIMITS",
         "1, 10, 1, 60, WITHIN_LIMITS",
         "1, 1, 10, 60, WITHIN_LIMITS",
-        // Low, but for how long?
+        // Low load must last longer than the longest window.
         "9.9, 9.9, 9.9, 20, LOW_TOO_BRIEFLY",
         "9.9, 9.9, 9.9, 20.01, LOW"
     })
@@ -116,7 +116,7 @@ class DecisionTest {
         }
     }
 
-    /** With a shorter cool-down each rate must still have been measured over its window. */
+    /** Even with a shorter cooldown, each rate must be measured over its full window. */
     @ParameterizedTest
     @CsvSource({
         "2, WITHIN_LIMITS",
@@ -163,7 +163,7 @@ class DecisionTest {
             assertThat(split.parts()).isEqualTo(parts);
         });
         assertThat(decide(2, load(2, 2, rate, 2, 30)))
-                .as("the highest rate counts")
+                .as("the highest rate is used")
                 .isInstanceOfSatisfying(
                         Split.class, split -> assertThat(split.parts()).isEqualTo(parts));
     }
@@ -209,7 +209,7 @@ class DecisionTest {
         assertThat(decide(1, low())).isEqualTo(new Cold(id(1, 0), NOW + 10 * MINUTE, Reason.LOW));
     }
 
-    /** A clock that is ahead of ours does not keep a segment cold for longer. */
+    /** Clock skew on the reporting node must not extend the cold marker. */
     @Test
     void aReportFromTheFuture() {
         Load ahead = new Load(EVENTS, 1, 1, 1, 1, 30 * MINUTE, NOW + 60 * MINUTE, false);
@@ -233,9 +233,9 @@ class DecisionTest {
         assertThat(decide(1, low())).isEqualTo(merge(Reason.LOW, 0, 1, 2));
         assertThat(decide(1, silent())).isEqualTo(merge(Reason.SILENT, 0, 1, 2));
         mark(0, NOW);
-        assertThat(decide(1, low())).as("a marker that has run out").isEqualTo(merge(Reason.LOW, 1, 2));
+        assertThat(decide(1, low())).as("expired marker").isEqualTo(merge(Reason.LOW, 1, 2));
         assertThat(decide(3, low())).isEqualTo(merge(Reason.LOW, 2, 3));
-        assertThat(decide(0, low())).as("no neighbour").isInstanceOf(Cold.class);
+        assertThat(decide(0, low())).as("no cold neighbour").isInstanceOf(Cold.class);
     }
 
     private static Merge merge(Reason reason, int... numbers) {
@@ -303,7 +303,7 @@ class DecisionTest {
         assertThat(ScaleLimits.DEFAULT.coolDownLeft(load(1, 1, 1, 1, 11))).isZero();
     }
 
-    /** Whatever is reported: the key space stays covered, the minimum is kept, and fixed streams stay as they are. */
+    /** For any load, the key space stays covered, the minimum segment count holds, and fixed streams do not scale. */
     @Test
     void anyLoadsOnAnyGraph() {
         int changes = 0;

@@ -24,7 +24,7 @@ class DueStreamsTest {
         return schedule;
     }
 
-    /** What one tick finds due, at most {@code limit}. */
+    /** Returns up to {@code limit} streams that are due in one tick. */
     private static List<StreamName> tick(DueStreams dueStreams, Schedule schedule, long now, int limit) {
         List<StreamName> due = new ArrayList<>();
         while (due.size() < limit) {

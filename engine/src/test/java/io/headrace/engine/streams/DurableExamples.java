@@ -55,7 +55,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/** One row at least of each kind, and in rows one piece at least of each kind of work. */
+/** Sample rows that cover every row type and every work type. */
 final class DurableExamples {
     private static final StreamName STREAM = new StreamName("s", "ä");
     private static final UUID ID = new UUID(0x0102030405060708L, 0x090a0b0c0d0e0f10L);
@@ -84,7 +84,7 @@ final class DurableExamples {
 
     private DurableExamples() {}
 
-    /** In an order in which they can be put into an empty state. */
+    /** Returns the rows in an order that can be applied to an empty state. */
     static List<Row> rows() {
         List<Row> rows = new ArrayList<>(List.of(
                 new CounterRow(9),

@@ -16,19 +16,19 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Segments in memory: content is a list of events, each of them one byte long. What the server appends itself is split
- * into bytes, in hexadecimal digits.
+ * An in-memory segment store. Each segment is a list of events that occupy one byte each. Data appended by the server
+ * is stored as one hexadecimal event per byte.
  */
 final class FakeStore {
     final TreeMap<String, Segment> segments = new TreeMap<>();
 
-    /** Names of all segments that ever existed, to see that none is used twice. */
+    /** The names of all segments ever created, used to detect name reuse. */
     final SortedSet<String> everCreated = new TreeSet<>();
 
-    /** Number of commands so far. */
+    /** Number of executed commands. */
     int executed;
 
-    /** When events are appended, for those that ask for it. */
+    /** The write time assigned to appended events, for time queries. */
     long now;
 
     static final class Segment {
@@ -42,7 +42,7 @@ final class FakeStore {
         long startOffset;
         boolean sealed;
 
-        /** The only writer; null if all may write. */
+        /** The mirror with exclusive write access, or null if unrestricted. */
         @Nullable
         UUID mirror;
 
@@ -56,7 +56,7 @@ final class FakeStore {
     Segment get(String name) {
         Segment segment = segments.get(name);
         if (segment == null) {
-            throw new AssertionError("no segment " + name + " in " + segments.keySet());
+            throw new AssertionError("segment " + name + " not found in " + segments.keySet());
         }
         return segment;
     }
@@ -129,7 +129,7 @@ final class FakeStore {
             return SegmentReply.Ok.INSTANCE;
         } else if (command instanceof SegmentCommand.Truncate truncate) {
             if (truncate.offset() > segment.events.size()) {
-                return new SegmentReply.BadArgument("beyond the end");
+                return new SegmentReply.BadArgument("offset exceeds segment length");
             }
             segment.startOffset = Math.max(segment.startOffset, truncate.offset());
             return SegmentReply.Ok.INSTANCE;
@@ -195,7 +195,7 @@ final class FakeStore {
             }
             return new SegmentReply.Merged(lengths);
         }
-        throw new AssertionError("not expected: " + command);
+        throw new AssertionError("unexpected command: " + command);
     }
 
     private static long attribute(Segment segment, UUID id) {

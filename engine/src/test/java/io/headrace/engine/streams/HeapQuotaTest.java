@@ -36,11 +36,11 @@ import java.util.TreeSet;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What is refused when the heap for the state is taken, and what is not. */
+/** Tests which commands are rejected when the heap quota is exhausted. */
 class HeapQuotaTest {
     private static final UUID GROUP = new UUID(4, 4);
 
-    /** A partition with room for some twenty streams, and all that can be in a scope. */
+    /** Creates a partition with capacity for about twenty streams, containing one stream, reader group and table. */
     private static Rig rig() {
         Rig rig = new Rig(0, StreamsOptions.of(0, 1).withHeapBytes(80_000));
         rig.ask(new StreamCommand.CreateScope("s"));
@@ -62,7 +62,7 @@ class HeapQuotaTest {
         return new StreamName("s", "b" + number);
     }
 
-    /** Creates streams until one is refused; says how many there are. */
+    /** Creates streams until one is rejected, and returns the number created. */
     private static int fill(Rig rig) {
         int streams = 0;
         while (rig.ask(createStream(stream(streams), 1)) == CreateStreamStatus.SUCCESS) {
@@ -71,7 +71,7 @@ class HeapQuotaTest {
         return streams;
     }
 
-    /** Begins transactions until one is refused; returns the last one. */
+    /** Creates transactions until one is rejected, and returns the last one created. */
     private static UUID fillUp(Rig rig) {
         UUID last = GROUP;
         while (rig.ask(new StreamCommand.CreateTransaction(S, 600_000)) instanceof TransactionCreated begun) {
@@ -163,7 +163,6 @@ class HeapQuotaTest {
         assertThat(rig.machine.heapTaken()).isLessThan(0.05);
     }
 
-    /** Though it takes more than there is room for. */
     @Test
     void workThatWasBegunComesToItsEnd() {
         Rig rig = new Rig(0, StreamsOptions.of(0, 1).withHeapBytes(1_500));

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Calls carry enough for those that come late, twice, or from a former owner to be told from new ones. */
+/** Verifies that call stamps identify delayed calls, duplicates and calls from a previous owner. */
 class LateCallsTest {
     private static final UUID GROUP = new UUID(4, 4);
 
@@ -89,7 +89,7 @@ class LateCallsTest {
         assertThat(creations.get(0).stamp()).isEqualTo(new CallStamp(0, 1, 1, new Progress(2, List.of(1L))));
     }
 
-    /** A call says what its owner is done with, so that nothing that was before it can come after it. */
+    /** Each call carries the sender's progress, so that an earlier call cannot take effect after it. */
     @Test
     void laterStepsOutdateEarlierOnes() {
         Rig rig = withStream(1);

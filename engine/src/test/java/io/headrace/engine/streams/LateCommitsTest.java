@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Commits of transactions that were begun before a scaling: each roll of the stream replaces all of its segments. */
+/** Tests commits of transactions created before the stream scaled. Each roll replaces all segments of the stream. */
 class LateCommitsTest {
     private final Rig rig = withStream(1);
 
@@ -53,7 +53,7 @@ class LateCommitsTest {
         return rig.ask(new StreamCommand.GetTransactionState(S, id));
     }
 
-    /** Lets a time pass, in small steps. */
+    /** Advances the clock in small increments. */
     private void pass(long millis) {
         for (long left = millis; left > 0; left -= 10) {
             rig.tickAfter(10);
@@ -82,7 +82,7 @@ class LateCommitsTest {
         assertThat(epochs()).isEqualTo(4);
     }
 
-    /** It may stay open for days. */
+    /** Another transaction from the same epoch may stay open for days. */
     @Test
     void nobodyWaitsForLong() {
         List<UUID> ids = beginAndScale(3);

@@ -29,7 +29,7 @@ class LeasesTest {
         assertThat(leases.takeExpired(30, 2)).isEmpty();
     }
 
-    /** However often a lease is renewed, for a shorter or a longer time, and however long it would have been. */
+    /** Renewing or removing a lease must leave no stale entry, regardless of the lease duration. */
     @Test
     void nothingIsLeftOfFormerLeases() {
         for (int i = 0; i < 10; i++) {

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MilestonesTest {
     private static final long HOUR = 3_600_000;
 
-    /** A watermark each ten seconds, for six days. */
+    /** Writes a watermark every ten seconds for six days. */
     @ParameterizedTest
     @CsvSource({"85, 200", "2000, 10000", "5000, 20000", "400000, 0"})
     void keepsTwoDaysButNotMoreThanTheLimit(int bytes, int variation) {

@@ -32,12 +32,12 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** A stream that repeats what has happened to another one, until it is released. */
+/** Tests mirrored streams from creation to release. */
 class MirroringTest {
     private static final UUID MIRROR = new UUID(7, 8);
     private static final UUID GROUP = new UUID(4, 4);
 
-    /** Of the source: 0 and 1 at first; then 1 is split in two, and 0 and 2 are merged. */
+    /** The source history: starts with segments 0 and 1, splits 1, then merges 0 and 2. */
     private static final Advance FIRST = new Advance(0, 100, List.of(range(0, 0, 0, 0.5), range(1, 0, 0.5, 1)));
 
     private static final Advance SPLIT =
@@ -68,7 +68,7 @@ class MirroringTest {
         assertThat(rig.store.segments.keySet()).containsExactlyInAnyOrder(segment(0, 0), segment(2, 1), segment(3, 1));
         assertThat(rig.store.segments.values()).allMatch(stored -> MIRROR.equals(stored.mirror));
         assertThat(rig.ask(new StreamCommand.GetEpochs(S, 0, 250)))
-                .as("times of the source")
+                .as("epoch creation times match the source")
                 .isInstanceOfSatisfying(StreamReply.Epochs.class, epochs -> assertThat(epochs.epochs())
                         .extracting(StreamReply.PastEpoch::createdMillis)
                         .containsExactly(100L, 200L));
@@ -185,7 +185,7 @@ class MirroringTest {
         Rig longer = mirrored(FIRST);
         ask(longer, SPLIT);
         ask(longer, MERGED);
-        // The head is in 0 and 2, so a reader comes to 4 later. Some stores say 0 for such a segment.
+        // The head is in segments 0 and 2, so segment 4 is not yet reached. Some stores report offset 0 for it.
         ask(longer, new MirrorStep.Truncate(cut(id(0, 0), 0, id(2, 1), 0, id(3, 1), 0, id(4, 2), 0)));
         assertThat(longer.ask(new StreamCommand.GetHead(S)))
                 .isEqualTo(new StreamReply.Cut(cut(id(0, 0), 0, id(2, 1), 0, id(3, 1), 0, id(4, 2), -1)));
@@ -206,10 +206,10 @@ class MirroringTest {
         refused(
                 rig.ask(new StreamCommand.MirrorStream(S, GROUP, new MirrorStep.Release())),
                 Code.FAILED_PRECONDITION,
-                "belongs to the mirror " + MIRROR);
+                "belongs to mirror " + MIRROR);
         ask(rig, new MirrorStep.Release());
         assertThat(rig.ask(new StreamCommand.SealStream(S))).isEqualTo(StreamReply.UpdateStreamStatus.SUCCESS);
-        refused(ask(rig, SPLIT), Code.FAILED_PRECONDITION, "no mirror changes it");
+        refused(ask(rig, SPLIT), Code.FAILED_PRECONDITION, "cannot be changed by a mirror");
     }
 
     @Test
@@ -220,12 +220,12 @@ class MirroringTest {
         refused(
                 rig.ask(new StreamCommand.MirrorStream(new StreamName("s", "none"), MIRROR, new MirrorStep.Seal())),
                 Code.NOT_FOUND,
-                "no stream s/none");
+                "stream s/none does not exist");
         refused(
                 rig.ask(new StreamCommand.MirrorStream(
                         new StreamName("none", "a"), MIRROR, new MirrorStep.Begin(fixed(2), List.of(FIRST)))),
                 Code.NOT_FOUND,
-                "no scope none");
+                "scope none does not exist");
     }
 
     @Test
@@ -235,7 +235,7 @@ class MirroringTest {
         ask(rig, new MirrorStep.Note(1_000, 2_000, begin));
         rig.ask(new StreamCommand.NoteTimestamp(S, "w", 1_100, begin));
         rig.pass(30_000);
-        assertThat(lastMark(rig)).as("while it is mirrored").isEqualTo(1_000);
+        assertThat(lastMark(rig)).as("watermark while mirrored").isEqualTo(1_000);
         ask(rig, new MirrorStep.Release());
         rig.pass(30_000);
         assertThat(lastMark(rig)).isEqualTo(1_100);
@@ -252,22 +252,28 @@ class MirroringTest {
     @Test
     void stepsThatDoNotFitAreRefused() {
         Rig rig = mirrored(FIRST);
-        refused(ask(rig, MERGED), Code.INVALID_ARGUMENT, "the next epoch is 1, not 2");
+        refused(ask(rig, MERGED), Code.INVALID_ARGUMENT, "expected epoch 1, got 2");
         refused(
                 ask(rig, new Advance(1, 200, List.of(range(0, 0, 0, 0.5), range(2, 1, 0.6, 1)))),
                 Code.INVALID_ARGUMENT,
-                "one begins at 0.6, not at 0.5");
+                "a range starts at 0.6, expected 0.5");
         refused(
                 ask(rig, new Advance(1, 200, List.of(range(0, 0, 0, 0.5), range(2, 0, 0.5, 1)))),
                 Code.INVALID_ARGUMENT,
-                "cannot be in epoch 1");
-        refused(ask(rig, new Advance(1, 200, List.of())), Code.INVALID_ARGUMENT, "not 0");
-        refused(ask(rig, new MirrorStep.Skip(id(9, 0), 1)), Code.INVALID_ARGUMENT, "it has no offset 1");
-        refused(ask(rig, new MirrorStep.Truncate(cut(id(9, 0), 1))), Code.INVALID_ARGUMENT, "no segment 9 yet");
-        refused(ask(rig, new MirrorStep.Truncate(cut(id(0, 0), 1))), Code.INVALID_ARGUMENT, "no reader could be");
+                "invalid segment 2 in epoch 1");
+        refused(ask(rig, new Advance(1, 200, List.of())), Code.INVALID_ARGUMENT, "got 0");
+        refused(
+                ask(rig, new MirrorStep.Skip(id(9, 0), 1)),
+                Code.INVALID_ARGUMENT,
+                "offset 1 in segment 9 does not exist");
+        refused(
+                ask(rig, new MirrorStep.Truncate(cut(id(9, 0), 1))),
+                Code.INVALID_ARGUMENT,
+                "segment 9, which does not exist yet");
+        refused(ask(rig, new MirrorStep.Truncate(cut(id(0, 0), 1))), Code.INVALID_ARGUMENT, "invalid stream cut");
     }
 
-    /** Other controllers compute bounds in other ways. */
+    /** Other controllers may round range bounds differently. */
     @Test
     void boundsThatDifferByRoundingAreTheSame() {
         Rig rig = mirrored(FIRST);
@@ -294,12 +300,12 @@ class MirroringTest {
         assertThat(rig.ask(new StreamCommand.MirrorReaderGroup("s", "g", third)))
                 .isEqualTo(created);
         assertThat(rig.ask(new StreamCommand.MirrorReaderGroup("s", "g", third.with(GROUP, 2))))
-                .as("a late repeat")
+                .as("stale retry")
                 .isEqualTo(created);
         refused(
                 rig.ask(new StreamCommand.MirrorReaderGroup("s", "g", third.with(MIRROR, 3))),
                 Code.ALREADY_EXISTS,
-                "there is another reader group s/g");
+                "reader group s/g already exists with a different ID");
         assertThat(rig.ask(new StreamCommand.ListSubscribers(S)))
                 .extracting("subscribers")
                 .isEqualTo(List.of("s/g"));

@@ -103,7 +103,7 @@ class PreparedTransactionsTest {
         });
     }
 
-    /** A batch that is written again has other transactions. */
+    /** A replayed batch uses different transactions. */
     @Test
     void aNumberIsCommittedOnce() {
         UUID one = prepared("one", "job", 7);
@@ -111,7 +111,7 @@ class PreparedTransactionsTest {
         UUID again = prepared("again", "job", 7);
         rig.crash();
         assertThat(commit("job", 7, again)).isEqualTo(NO);
-        // Only the answer was lost.
+        // Retry after a lost reply.
         assertThat(commit("job", 7, one)).isEqualTo(YES);
         assertThat(commit("job", 6, prepared("earlier", "job", 6))).isEqualTo(YES);
         assertThat(commit("other job", 7, prepared("other", "other job", 7))).isEqualTo(YES);
@@ -152,7 +152,7 @@ class PreparedTransactionsTest {
                 "none");
     }
 
-    /** By hand, for example. */
+    /** For example, after a manual commit. */
     @Test
     void whatIsCommittedAlreadyDoesNotHoldUpTheOthers() {
         UUID one = prepared("one", "job", 1);
@@ -166,10 +166,10 @@ class PreparedTransactionsTest {
     @Test
     void whatCannotBePrepared() {
         UUID one = prepared("one", "job", 1);
-        refused(prepare(one, "job", 2), Code.FAILED_PRECONDITION, "number 1 of the owner job");
+        refused(prepare(one, "job", 2), Code.FAILED_PRECONDITION, "commit 1 of owner job");
         refused(prepare(begin("x"), "", 1), Code.INVALID_ARGUMENT, "256");
         refused(prepare(begin("x"), "x".repeat(257), 1), Code.INVALID_ARGUMENT, "256");
-        refused(prepare(new UUID(0, 99), "job", 1), Code.FAILED_PRECONDITION, "not known");
+        refused(prepare(new UUID(0, 99), "job", 1), Code.FAILED_PRECONDITION, "is unknown");
         commit("job", 1, one);
         refused(prepare(one, "job", 1), Code.FAILED_PRECONDITION, "committed");
     }

@@ -19,7 +19,7 @@ import io.headrace.engine.streams.api.StreamsOptions;
 import java.util.Collections;
 import java.util.UUID;
 
-/** What the tests of retention do with a stream that has a policy. */
+/** Shared helpers for retention tests. */
 final class RetainedStreams {
     static final UUID GROUP = new UUID(3, 3);
 

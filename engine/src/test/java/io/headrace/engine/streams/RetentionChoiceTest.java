@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RetentionChoiceTest {
     private static final long NO_MAX = Long.MAX_VALUE;
 
-    /** A stream of two segments. */
+    /** A stream with two segments. */
     private final EpochGraph two = new EpochGraph();
 
     RetentionChoiceTest() {
@@ -49,8 +49,8 @@ class RetentionChoiceTest {
     }
 
     /**
-     * Samples at the times 10, 20, 30, 40 with 100, 200, 300, 400 bytes, half of them in each segment; now it is 50 and
-     * there are 500.
+     * Selects a cut from samples of 100, 200, 300 and 400 bytes at times 10, 20, 30 and 40, split evenly between the
+     * segments. The tail is 500 bytes at time 50.
      */
     private @Nullable String choose(RetentionPolicy.Type type, long min, long max, @Nullable StreamCut needed) {
         List<SampleRow> samples = new ArrayList<>();
@@ -70,7 +70,7 @@ class RetentionChoiceTest {
 
     @ParameterizedTest
     @CsvSource({
-        // The least that keeps the minimum.
+        // Selects the latest sample that retains the minimum.
         "SIZE, 100, 200/200",
         "SIZE, 101, 150/150",
         "SIZE, 0, 200/200",
@@ -83,35 +83,34 @@ class RetentionChoiceTest {
     })
     void withoutSubscribers(RetentionPolicy.Type type, long min, String chosen) {
         assertThat(choose(type, min, NO_MAX, null)).isEqualTo(chosen);
-        assertThat(choose(type, min, min, null))
-                .as("no matter what the maximum is")
-                .isEqualTo(chosen);
+        assertThat(choose(type, min, min, null)).as("the maximum is ignored").isEqualTo(chosen);
     }
 
     @ParameterizedTest
     @CsvSource({
-        // They are nearly done: less than the minimum is left. The sample of the minimum is before them.
+        // Less than the minimum is unread. The minimum sample precedes the subscribers and is selected.
         "100, 10000, 240, 240, 200/200",
         "150, 10000, 220, 220, 150/150",
-        // ... it overlaps what they need: the one before it, or none.
+        // ... the minimum sample overlaps the subscriber bound: select an earlier sample, if any.
         "100, 10000, 190, 240, 150/150",
         "100, 10000, 240, 190, 150/150",
         "100, 10000, 160, 250, 150/150",
         "50, 10000, 249, 240, 200/200",
         "350, 10000, 40, 249, ''",
-        // ... there is none: nothing keeps the minimum.
+        // ... no sample retains the minimum: do not truncate.
         "450, 10000, 240, 240, ''",
-        // The minimum is behind them, the maximum before: what they need.
+        // The unread size is between the minimum and the maximum: select the subscriber bound.
         "100, 10000, 190, 190, 190/190",
         "100, 10000, 0, 0, 0/0",
         "100, 10000, 200, 200, 200/200",
         "450, 10000, 10, 10, 10/10",
-        // The maximum is reached: the sample that keeps the most, if it keeps less than they need.
+        // The maximum is reached: select the oldest sample within the limits if it retains less than the subscriber
+        // bound.
         "100, 300, 0, 0, 100/100",
         "100, 250, 10, 100, 150/150",
         "100, 390, 50, 50, 100/100",
         "100, 400, 49, 50, 50/50",
-        // ... with none within the limits: that of the minimum, or what they need.
+        // ... no sample is within the limits: select the minimum sample or the subscriber bound.
         "110, 190, 80, 80, 150/150",
         "310, 390, 30, 30, 50/50",
         "310, 390, 52, 52, 52/52",
@@ -127,26 +126,26 @@ class RetentionChoiceTest {
         // No sample is old enough.
         "41, 100, 10, 10, ''",
         "41, 41, 10, 10, ''",
-        // The sample of the minimum is before what they need.
+        // The minimum sample precedes the subscriber bound.
         "15, 1000, 160, 160, 150/150",
         "15, 30, 150, 151, 150/150",
-        // ... it overlaps that: the latest that is not after it, or none.
+        // ... it overlaps the bound: select the latest sample at or before the bound, if any.
         "15, 1000, 149, 160, 100/100",
         "15, 25, 149, 160, 100/100",
         "15, 1000, 160, 60, 50/50",
         "15, 1000, 160, 40, ''",
-        // ... it is equal or after, and none is too old: what they need.
+        // ... it is at or after the bound, and no sample has expired: select the bound.
         "15, 1000, 150, 150, 150/150",
         "15, 1000, 30, 40, 30/40",
-        // ... one is too old. They need it or nothing before it: what they need.
+        // ... a sample has expired, and the bound is at or after it: select the bound.
         "15, 30, 120, 130, 120/130",
         "15, 30, 100, 100, 100/100",
-        // ... they need more: the latest that is too old. The next one has events that are not.
+        // ... the bound is earlier: select the latest expired sample, since the next one has unexpired events.
         "15, 30, 90, 90, 100/100",
         "15, 29, 90, 90, 100/100",
         "15, 40, 50, 49, 50/50",
         "25, 29, 90, 90, 100/100",
-        // ... they need some of what it is: the one that is too old.
+        // ... the bound overlaps the expired sample: select the expired sample.
         "15, 30, 90, 110, 100/100",
         "15, 35, 40, 110, 50/50",
     })
@@ -170,14 +169,11 @@ class RetentionChoiceTest {
         assertThat(RetentionChoice.cut(graph, policy, samples, new Tail(4, 100), new Needed(behind, 50)))
                 .isEqualTo(behind);
         assertThat(RetentionChoice.cut(graph, policy, samples, new Tail(4, 56), new Needed(behind, 50)))
-                .as("epoch 1 overlaps what they need")
+                .as("epoch 1 overlaps the subscriber bound")
                 .isEqualTo(epoch0);
     }
 
-    /**
-     * In any history: as much as the minimum stays, and nothing goes that a subscriber needs, unless there is more than
-     * the maximum.
-     */
+    /** For random histories, the minimum is always retained, and unread data is deleted only above the maximum. */
     @Test
     void nothingGoesThatMustStay() {
         int chosen = 0;
@@ -235,7 +231,7 @@ class RetentionChoiceTest {
                         .filter(s -> tail.atMillis() - s.atMillis() >= min)
                         .anyMatch(s -> StreamCuts.compare(histories.graph(), s.cut(), cut) == Order.EQUAL_OR_AFTER);
                 assertThat(oldEnough)
-                        .as("seed %d: younger than the minimum", seed)
+                        .as("seed %d: truncated data must have reached the minimum age", seed)
                         .isTrue();
             }
         }

@@ -33,9 +33,9 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Retention under random changes, faults and crashes. */
+/** Tests retention under random changes, faults and crashes. */
 class RetentionFaultsTest {
-    /** The head never goes back, and without a maximum never past what a subscriber has said that it needs. */
+    /** The head never moves backwards and, without a maximum, never passes a subscriber's reported position. */
     @Test
     void anythingMayHappen() {
         for (int seed = 0; seed < 40; seed++) {
@@ -76,7 +76,7 @@ class RetentionFaultsTest {
                         .forEach(row -> graph.add(row.epoch()));
                 StreamCut now = head(rig);
                 assertThat(StreamCuts.compare(graph, now, head))
-                        .as("seed %d: %s behind %s", seed, now, head)
+                        .as("seed %d: head %s must not precede %s", seed, now, head)
                         .isEqualTo(StreamCuts.Order.EQUAL_OR_AFTER);
                 needed.forEach((group, cut) ->
                         assertThat(StreamCuts.compare(graph, cut, now)).isEqualTo(StreamCuts.Order.EQUAL_OR_AFTER));
@@ -140,7 +140,7 @@ class RetentionFaultsTest {
         }
     }
 
-    /** Whatever happens meanwhile, the head comes to the same place in the end, and what is before it is gone. */
+    /** Verifies that, despite faults, the head reaches the expected position and all earlier data is deleted. */
     private static void story(Rig rig, String name) {
         prepare(rig, 2, RetentionPolicy.Type.SIZE, 4, 50);
         append(rig, segment(0, 0), 5);
@@ -183,7 +183,9 @@ class RetentionFaultsTest {
         for (int steps = 0;
                 !head(rig).equals(head) || !rig.rows(Row.WorkRow.class).isEmpty();
                 steps++) {
-            assertThat(steps).as("%s: %s instead of %s", name, head(rig), head).isLessThan(10_000);
+            assertThat(steps)
+                    .as("%s: head is %s, expected %s", name, head(rig), head)
+                    .isLessThan(10_000);
             rig.step();
         }
     }

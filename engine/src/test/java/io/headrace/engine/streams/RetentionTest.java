@@ -42,7 +42,9 @@ class RetentionTest {
         assertThat(head(rig)).isEqualTo(cut(0, 0, 1, 0));
         append(rig, segment(0, 0), 9);
         rig.pass(3_000);
-        assertThat(head(rig)).as("less than the minimum would stay").isEqualTo(cut(0, 0, 1, 0));
+        assertThat(head(rig))
+                .as("truncation would retain less than the minimum")
+                .isEqualTo(cut(0, 0, 1, 0));
         append(rig, segment(1, 0), 1);
         rig.pass(3_000);
         assertThat(head(rig)).isEqualTo(cut(0, 8, 1, 4));
@@ -68,7 +70,7 @@ class RetentionTest {
         assertThat(head(rig)).isEqualTo(cut(0, 3));
         rig.crash();
         rig.pass(3_000);
-        assertThat(head(rig)).as("samples outlive their owner").isEqualTo(cut(0, 6));
+        assertThat(head(rig)).as("samples survive a crash").isEqualTo(cut(0, 6));
     }
 
     @Test
@@ -131,7 +133,7 @@ class RetentionTest {
         assertThat(head(rig)).isEqualTo(cut(id(2, 1), 4, id(3, 1), 0, id(1, 0), 5));
     }
 
-    /** One commit follows another, so that the stream is always busy. */
+    /** Back-to-back commits keep the stream permanently busy. */
     @Test
     void whileTransactionsAreCommitted() {
         Rig rig = rig(1, RetentionPolicy.Type.SIZE, 10, Long.MAX_VALUE);
@@ -171,11 +173,11 @@ class RetentionTest {
         assertThat(head(rig)).isEqualTo(cut(0, 10));
         assertThat(rig.ask(new StreamCommand.GetCurrentSegments(S))).isEqualTo(new Segments(List.of()));
         assertThat(rig.ask(new StreamCommand.TruncateStream(S, cut(0, 10))))
-                .as("by hand it is refused, as by Pravega")
+                .as("manual truncation is rejected, as in Pravega")
                 .isEqualTo(UpdateStreamStatus.STREAM_SEALED);
         int logged = rig.logged();
         rig.pass(9_000);
-        assertThat(rig.logged()).as("nothing is left to do").isEqualTo(logged);
+        assertThat(rig.logged()).as("no further records are logged").isEqualTo(logged);
         assertThat(rig.ask(new StreamCommand.DeleteStream(S))).isEqualTo(StreamReply.DeleteStreamStatus.SUCCESS);
         rig.ask(Commands.createStream(S, 1));
         rig.pass(5_000);
@@ -217,7 +219,10 @@ class RetentionTest {
         assertThat(head(rig)).isEqualTo(cut(0, 8));
     }
 
-    /** A year is longer than there are samples: they get further apart, and nothing younger than the minimum goes. */
+    /**
+     * A long retention time exceeds the sample limit. Samples are thinned out, but data below the minimum age is
+     * retained.
+     */
     @Test
     void samplesAreBounded() {
         Rig rig = rig(1, RetentionPolicy.Type.TIME, 3_000_000, Long.MAX_VALUE);

@@ -22,11 +22,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@code streams} partition in memory, with its log, its clock, and the segments that it calls. Everything happens in
- * {@link #step}, one task at a time, so that a test can crash the partition between any two of them.
+ * An in-memory {@code streams} partition with a simulated log, clock and segment store. {@link #step} runs one task at
+ * a time, so a test can crash the partition between any two tasks.
  */
 final class Rig {
-    /** A call that has been made, and its answer when it has come. */
+    /** Captures the reply to a submitted command. */
     static final class Answer<R> implements ReplyTo<R> {
         @Nullable
         R reply;
@@ -36,7 +36,7 @@ final class Rig {
         @Override
         public void reply(R value) {
             if (reply != null || lost) {
-                throw new AssertionError("answered twice: " + reply + ", " + value);
+                throw new AssertionError("duplicate reply: " + reply + ", " + value);
             }
             reply = value;
         }
@@ -44,7 +44,7 @@ final class Rig {
         @Override
         public void lost(String reason) {
             if (reply != null || lost) {
-                throw new AssertionError("lost after an answer");
+                throw new AssertionError("call reported lost after it completed");
             }
             lost = true;
         }
@@ -66,36 +66,36 @@ final class Rig {
             Runnable action,
             @Nullable ReplyTo<?> replyTo) {}
 
-    /** A task that a message on its way brings. */
+    /** An in-flight message and the action to run on delivery. */
     private record Message(Runnable action) {}
 
     final FakeStore store = new FakeStore();
     final Random random;
     private final StreamsOptions options;
 
-    /** Share of messages that are lost, doubled or late; and whether frames commit late. */
+    /** The fraction of messages that are lost, duplicated or delayed. A non-zero value also delays frame commits. */
     double faults;
 
-    /** No message arrives anywhere. */
+    /** Whether to drop all messages. */
     boolean silent;
 
-    /** Calls to segments whose names begin so are lost. */
+    /** Calls to segments with this name prefix are lost. */
     @Nullable
     String unreachable;
 
-    /** The step at which the partition crashes, and the chance that it does so at any other. */
+    /** The step at which the partition crashes. At any other step, it crashes with probability {@link #crashChance}. */
     int crashAt = -1;
 
     double crashChance;
     int steps;
 
-    /** Steps between two snapshots; 0 for none. */
+    /** The snapshot interval in steps, or 0 to disable snapshots. */
     int snapshotEvery;
 
-    /** Replies that wait for the log to confirm that this is no former owner. */
+    /** Replies that required the log to confirm ownership. */
     final List<StreamReply> confirmed = new ArrayList<>();
 
-    /** All calls that were made, repeats too. */
+    /** All calls sent, including retries. */
     final List<SegmentCommand.Called> segmentCalls = new ArrayList<>();
 
     final List<InternalCommand.Called> streamCalls = new ArrayList<>();
@@ -103,7 +103,7 @@ final class Rig {
     long now = 1_000_000;
     int turns;
 
-    /** How often the machine has asked for the time: whoever looks at many things to see what is due does that often. */
+    /** Number of clock reads, a proxy for the number of entries scanned for deadlines. */
     int asked;
 
     StreamsMachine machine;
@@ -115,7 +115,7 @@ final class Rig {
     private int snapshotAt;
     private final Deque<Output> outputs = new ArrayDeque<>();
     private final List<Message> messages = new ArrayList<>();
-    /** Commands and their callers, told if the partition is lost. */
+    /** The callbacks of submitted commands, which are notified if the partition is lost. */
     private final List<Answer<StreamReply>> answers = new ArrayList<>();
 
     Rig() {
@@ -132,7 +132,7 @@ final class Rig {
     private StreamsMachine newMachine() {
         int born = generation;
         return new StreamsMachine(options, this::callSegment, this::callStream, command -> {
-            // Sometimes an answer to a former owner reaches the new one.
+            // Occasionally deliver a previous owner's reply to the new owner.
             if (born == generation || (faults > 0 && random.nextInt(4) == 0)) {
                 messages.add(new Message(() -> run(command, new Answer<>())));
             }
@@ -210,7 +210,7 @@ final class Rig {
         }
     }
 
-    /** Submits a command; its answer comes in some later step. */
+    /** Submits a command without waiting for its reply. */
     Answer<StreamReply> submit(StreamCommand command) {
         Answer<StreamReply> answer = new Answer<>();
         answers.add(answer);
@@ -218,7 +218,7 @@ final class Rig {
         return answer;
     }
 
-    /** Lets one thing happen: a message arrives, or a tenth of a second passes. */
+    /** Delivers one message or advances the clock by 100 ms. */
     void step() {
         steps++;
         if (steps == crashAt || (crashChance > 0 && random.nextDouble() < crashChance)) {
@@ -236,13 +236,13 @@ final class Rig {
         messages.remove(index).action().run();
     }
 
-    /** Lets time pass while all messages are still on their way. */
+    /** Advances the clock and runs a tick without delivering messages. */
     void tickAfter(long millis) {
         now += millis;
         inTurn(machine::tick);
     }
 
-    /** Executes a command and waits for its answer; if the partition is lost, makes the call again. */
+    /** Executes a command and waits for its reply, retrying if the partition is lost. */
     StreamReply ask(StreamCommand command) {
         Answer<StreamReply> answer = submit(command);
         for (int tries = 0; answer.reply == null || answer.isTimeOut(); tries++) {
@@ -250,14 +250,14 @@ final class Rig {
                 answer = submit(command);
             }
             if (tries > 200_000) {
-                throw new AssertionError("no answer to " + command);
+                throw new AssertionError("no reply to " + command);
             }
             step();
         }
         return answer.reply;
     }
 
-    /** Lets things happen until nothing is on its way. */
+    /** Runs until no messages are in flight. */
     void settle() {
         commit();
         while (!messages.isEmpty()) {
@@ -265,7 +265,7 @@ final class Rig {
         }
     }
 
-    /** Lets time pass. */
+    /** Runs for the given simulated time. */
     void pass(long millis) {
         for (long until = now + millis; now < until; ) {
             if (messages.isEmpty() && millis > 10_000) {
@@ -276,7 +276,7 @@ final class Rig {
         settle();
     }
 
-    /** All rows of a kind, as a snapshot has them. */
+    /** Returns all rows of a type, read from a fresh snapshot. */
     <T extends Row> List<T> rows(Class<T> kind) {
         ByteBuf out = Unpooled.buffer();
         machine.snapshot(out);
@@ -306,11 +306,11 @@ final class Rig {
         StreamsMachine restored = newMachine();
         restored.restore(Unpooled.wrappedBuffer(snapshot));
         if (restored.heapTaken() != machine.heapTaken()) {
-            throw new AssertionError("the size of the state is not that of its rows");
+            throw new AssertionError("estimated state size differs after restoring the snapshot");
         }
     }
 
-    /** The owner dies, and with it what was not committed; another one takes over. */
+    /** Crashes the owner, discards uncommitted records, and recovers with a new owner. */
     void crash() {
         while (log.size() > committed) {
             log.remove(log.size() - 1);
@@ -363,7 +363,7 @@ final class Rig {
             ByteBuf bytes = Unpooled.buffer();
             record.write(bytes);
             if (bytes.readableBytes() != record.size()) {
-                throw new AssertionError("a record lies about its size");
+                throw new AssertionError("record size does not match the bytes written");
             }
             log.add(new Logged(record.type(), bytes));
             machine.apply(record.type(), bytes.duplicate(), 1, 0);
@@ -382,15 +382,15 @@ final class Rig {
 
         @Override
         public void replyConfirmed(long frame, ReplyTo<? super StreamReply> replyTo, StreamReply reply) {
-            throw new AssertionError("not expected");
+            throw new AssertionError("unexpected call");
         }
 
         @Override
         public void replyAfter(long frame, ReplyTo<? super StreamReply> replyTo, StreamReply reply) {
-            throw new AssertionError("not expected");
+            throw new AssertionError("unexpected call");
         }
 
-        /** Turns do not fail here. */
+        /** No-op, because turns never fail in this harness. */
         @Override
         public void setCaller(@Nullable ReplyTo<? super StreamReply> caller) {}
 
@@ -419,22 +419,22 @@ final class Rig {
 
         @Override
         public void prefetch(long frame, int bytes) {
-            throw new AssertionError("not expected");
+            throw new AssertionError("unexpected call");
         }
 
         @Override
         public void executeWhenLoaded(long frame, StreamCommand command, ReplyTo<? super StreamReply> replyTo) {
-            throw new AssertionError("not expected");
+            throw new AssertionError("unexpected call");
         }
 
         @Override
         public void executeLater(StreamCommand command, ReplyTo<? super StreamReply> replyTo) {
-            throw new AssertionError("not expected");
+            throw new AssertionError("unexpected call");
         }
 
         @Override
         public void executeAfterDeferred(StreamCommand command) {
-            throw new AssertionError("not expected");
+            throw new AssertionError("unexpected call");
         }
     }
 }

@@ -34,7 +34,7 @@ class RowCodecTest {
         return new StreamsMachine(StreamsOptions.of(0, 1), (c, r) -> {}, (c, r) -> {}, c -> {});
     }
 
-    /** A machine that all examples were put into, one after the other. */
+    /** Returns a state machine with all sample rows applied. */
     private static StreamsMachine filled() {
         StreamsMachine machine = machine();
         DurableExamples.rows().forEach(row -> machine.apply(RowCodec.PUT, record(row), 1, 0));
@@ -54,8 +54,8 @@ class RowCodecTest {
     }
 
     /**
-     * Bytes that a release has written must stay readable. So {@code rows.txt} may get new types, new constants at the end
-     * of an enum, and new components with a version of their own at the end of a record.
+     * Data written by a released version must remain readable. The only layout changes allowed in {@code rows.txt} are
+     * new types, constants appended to an enum, and versioned components appended to a record.
      */
     @Test
     void theLayoutIsTheKnownOne() throws IOException {
@@ -70,7 +70,7 @@ class RowCodecTest {
         for (Row row : rows) {
             ByteBuf bytes = record(row);
             assertThat(RowCodec.read(bytes)).isEqualTo(row);
-            assertThat(bytes.isReadable()).as("bytes after %s", row).isFalse();
+            assertThat(bytes.isReadable()).as("trailing bytes after %s", row).isFalse();
         }
         assertThat(types(rows)).containsExactlyInAnyOrder(Row.class.getPermittedSubclasses());
         List<Work> works = rows.stream()
@@ -115,7 +115,7 @@ class RowCodecTest {
         ByteBuf later = snapshot(filled()).setByte(0, 9);
         assertThatThrownBy(() -> machine().restore(later))
                 .isInstanceOf(LogException.class)
-                .hasMessage("a snapshot has version 9, this program knows 1");
+                .hasMessage("unsupported snapshot version 9, expected 1");
     }
 
     @Test
@@ -123,9 +123,9 @@ class RowCodecTest {
         ByteBuf row = record(new Row.CounterRow(9));
         assertThatThrownBy(() -> machine().apply(3, row.duplicate(), 1, 0))
                 .isInstanceOf(LogException.class)
-                .hasMessage("a record has the unknown type 3");
+                .hasMessage("unknown record type 3");
         assertThatThrownBy(() -> machine().apply(RowCodec.PUT, row.copy().writeByte(0), 1, 0))
                 .isInstanceOf(LogException.class)
-                .hasMessage("1 bytes follow CounterRow[next=9]");
+                .hasMessage("1 trailing bytes after CounterRow[next=9]");
     }
 }

@@ -94,7 +94,7 @@ class ScaleTest {
         return id == id(1, 0) ? Long.MAX_VALUE : id;
     }
 
-    /** Clients compute ranges in many ways, and each rounds differently. */
+    /** Clients compute ranges in different ways, with different rounding errors. */
     @Test
     void aSplitOfAnySegmentAndAMergeOfAll() {
         for (int count = 1; count <= 60; count++) {
@@ -118,7 +118,7 @@ class ScaleTest {
         }
     }
 
-    /** To give a busy key a segment of its own, which is narrower than what rounding explains. */
+    /** A dedicated segment for a hot key is narrower than the rounding tolerance. */
     @Test
     void aRangeMayHaveASingleKey() {
         Rig rig = withStream(1);
@@ -140,10 +140,10 @@ class ScaleTest {
         StreamReply started = rig.ask(scale);
         assertThat(((ScaleStarted) started).status()).as("%s", ranges).isEqualTo(ScaleStatus.STARTED);
         rig.settle();
-        assertThat(rig.ask(scale)).as("a repeat").isEqualTo(started);
+        assertThat(rig.ask(scale)).as("reply to retry").isEqualTo(started);
     }
 
-    /** Whenever a segment is sealed its successors are known; whenever one is known as current it exists. */
+    /** At every step, sealed segments have successors and all current segments exist. */
     @Test
     void successorsAreKnownBeforeSegmentsAreSealed() {
         Rig rig = withStream(2);
@@ -198,7 +198,7 @@ class ScaleTest {
         assertThat(rig.store.get(segment(2, 1)).sealed).isTrue();
     }
 
-    /** A caller whose answer was lost comes again, maybe when all is done already. */
+    /** A caller may retry after a lost reply, even when scaling has already completed. */
     @Test
     void repeatedWhenItIsDone() {
         Rig rig = withStream(2);

@@ -87,7 +87,7 @@ class ScopesTest {
                 .isEqualTo(new NamePage(ListStatus.SCOPE_NOT_FOUND, List.of(), ""));
     }
 
-    /** Iterates as clients do: with the token of the last answer, until a page is empty. */
+    /** Follows continuation tokens until a page is empty, as clients do. */
     private static List<String> drain(Rig rig, Function<String, StreamCommand> query, int expectedPages) {
         List<String> all = new ArrayList<>();
         String token = "";
@@ -156,7 +156,9 @@ class ScopesTest {
         assertThat(current(rig, S)).containsExactly("2@0", "3@0");
     }
 
-    /** Streams wait for their mark streams, reader groups for streams, scopes for all of them. */
+    /**
+     * Stream workflows wait for mark streams, reader group workflows for streams, and scope workflows for all of these.
+     */
     @Test
     void muchAtOnceDoesNotStandStill() {
         Rig rig = new Rig(0, StreamsOptions.of(0, 1).withMaxRuns(2));

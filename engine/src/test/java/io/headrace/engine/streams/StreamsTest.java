@@ -145,7 +145,7 @@ class StreamsTest {
         assertThat(rig.ask(new StreamCommand.DeleteStream(MISSING))).isEqualTo(DeleteStreamStatus.STREAM_NOT_FOUND);
     }
 
-    /** An owner that was replaced and does not know it must not be believed: what it says may be out of date. */
+    /** An owner that has not yet detected fencing could otherwise return stale state. */
     @Test
     void answersAreConfirmed() {
         Rig rig = withStream(1);
@@ -199,11 +199,11 @@ class StreamsTest {
         rig.ask(createStream(S, 2));
         assertThat(current(rig, S)).containsExactly("11@0", "12@0");
         assertThat(rig.ask(new StreamCommand.GetSuccessors(S, 3)))
-                .as("who has read the former stream is not at the end of a sealed one")
+                .as("readers of the deleted stream get an error instead of end-of-stream")
                 .isInstanceOfSatisfying(Failed.class, f -> {
                     assertThat(f.code()).isEqualTo(Code.NOT_FOUND);
                     assertThat(f.message())
-                            .contains("stream s/a never had the segment 3.#epoch.0", "created again", "reset");
+                            .contains("segment 3.#epoch.0 does not belong to stream s/a", "was recreated", "reset");
                 });
         assertThat(rig.store.segments.keySet())
                 .containsExactly("s/_MARKa/1.#epoch.0", "s/a/11.#epoch.0", "s/a/12.#epoch.0");

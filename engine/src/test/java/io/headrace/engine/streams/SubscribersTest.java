@@ -29,7 +29,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Reader groups that keep retention from deleting what they have not read. */
+/** Verifies that retention preserves data that subscribed reader groups have not read. */
 class SubscribersTest {
     @Test
     void subscribersKeepWhatTheyNeed() {
@@ -39,7 +39,7 @@ class SubscribersTest {
         rig.pass(2_000);
         append(rig, segment(1, 0), 5);
         rig.pass(2_000);
-        assertThat(head(rig)).as("nothing is read yet").isEqualTo(cut(0, 0, 1, 0));
+        assertThat(head(rig)).as("nothing has been read yet").isEqualTo(cut(0, 0, 1, 0));
 
         release(rig, "g", GROUP, cut(0, 5, 1, 2));
         append(rig, segment(0, 0), 20);
@@ -50,7 +50,7 @@ class SubscribersTest {
         release(rig, "h", other, cut(0, 8, 1, 3));
         release(rig, "g", GROUP, cut(0, 20, 1, 2));
         rig.pass(3_000);
-        assertThat(head(rig)).as("the lower bound of both").isEqualTo(cut(0, 8, 1, 2));
+        assertThat(head(rig)).as("lower bound of both subscribers").isEqualTo(cut(0, 8, 1, 2));
 
         append(rig, segment(0, 0), 200);
         rig.pass(5_000);
@@ -62,7 +62,7 @@ class SubscribersTest {
         rig.ask(new StreamCommand.DeleteReaderGroup("s", "h", other));
         append(rig, segment(1, 0), 2);
         rig.pass(5_000);
-        assertThat(head(rig)).as("nobody has a say").isEqualTo(cut(0, 227, 1, 5));
+        assertThat(head(rig)).as("no subscribers remain").isEqualTo(cut(0, 227, 1, 5));
     }
 
     @Test
@@ -134,7 +134,7 @@ class SubscribersTest {
         assertThat(head(rig)).isEqualTo(cut(0, 20));
     }
 
-    /** Where it begins anew, the data of its former place may go, and that of the new one stays. */
+    /** After a reset, retention uses the group's new start position instead of its previous position. */
     @Test
     void aGroupKeepsWhatItBeginsWith() {
         Rig rig = rig(1, RetentionPolicy.Type.SIZE, 10, Long.MAX_VALUE);
@@ -146,20 +146,20 @@ class SubscribersTest {
         release(rig, "g", GROUP, cut(0, 60));
         rig.ask(new StreamCommand.UpdateReaderGroup("s", "g", startingAt(cut(0, 50))));
         rig.pass(3_000);
-        assertThat(head(rig)).as("it reads a part again").isEqualTo(cut(0, 50));
+        assertThat(head(rig)).as("group was rewound").isEqualTo(cut(0, 50));
         rig.ask(new StreamCommand.UpdateReaderGroup(
                 "s", "g", startingAt(cut(0, 80)).with(GROUP, 1)));
         rig.pass(3_000);
-        assertThat(head(rig)).as("it has skipped a part").isEqualTo(cut(0, 80));
+        assertThat(head(rig)).as("group skipped ahead").isEqualTo(cut(0, 80));
         rig.ask(new StreamCommand.UpdateReaderGroup(
                 "s", "g", startingAt(cut(0, 5)).with(GROUP, 2)));
         append(rig, segment(0, 0), 100);
         rig.pass(3_000);
-        assertThat(head(rig)).as("what it begins with is deleted").isEqualTo(cut(0, 80));
+        assertThat(head(rig)).as("start position is already truncated").isEqualTo(cut(0, 80));
         rig.ask(new StreamCommand.UpdateReaderGroup(
                 "s", "g", startingAt(cut(7, 5)).with(GROUP, 3)));
         rig.pass(3_000);
-        assertThat(head(rig)).as("its cut is not one of this stream").isEqualTo(cut(0, 80));
+        assertThat(head(rig)).as("start cut does not belong to this stream").isEqualTo(cut(0, 80));
     }
 
     private static ReaderGroupConfiguration startingAt(StreamCut cut) {
@@ -176,7 +176,7 @@ class SubscribersTest {
                 0);
     }
 
-    /** What is truncated goes on from head to head, also where subscribers wait for each other at a merge. */
+    /** The head keeps advancing, even while a subscriber waits for the predecessors of a merged segment. */
     @Test
     void subscribersOverAScaling() {
         Rig rig = rig(1, RetentionPolicy.Type.SIZE, 0, 1_000);
@@ -204,7 +204,7 @@ class SubscribersTest {
                 .containsExactly("s/_MARK_RGg/0.#epoch.0", "s/_MARKa/0.#epoch.0", "s/_RGg/0.#epoch.0", segment(3, 2));
     }
 
-    /** The published client says -1 of a segment that it has read to its end, until its next checkpoint. */
+    /** The Pravega client reports offset -1 for a fully read segment until its next checkpoint. */
     @Test
     void subscribersAtTheEndsOfSegments() {
         Rig rig = rig(1, RetentionPolicy.Type.SIZE, 0, 1_000);
@@ -231,11 +231,11 @@ class SubscribersTest {
         subscribe(rig, "g", GROUP);
         release(rig, "g", GROUP, cut(0, 500));
         rig.pass(3_000);
-        // Its value is below the minimum, and the sample of now is not.
+        // The subscriber's cut would retain less than the minimum, so the current sample is used.
         assertThat(head(rig)).isEqualTo(cut(0, 5));
     }
 
-    /** Its readers go on with the new stream. */
+    /** The group's readers continue with the recreated stream. */
     @Test
     void aGroupKeepsTheDataOfAStreamThatWasCreatedAgain() {
         Rig rig = rig(1, RetentionPolicy.Type.SIZE, 1, Long.MAX_VALUE);
@@ -255,7 +255,7 @@ class SubscribersTest {
         assertThat(head(rig)).isEqualTo(cut(1, 3));
     }
 
-    /** The group is in another partition, so this one sees only its call. */
+    /** The group belongs to another partition, so this partition receives only the subscription call. */
     @Test
     void retainsUnreadEventsForGroupOfAnotherPartition() {
         Rig rig = new Rig(0, RetainedStreams.EACH_SECOND);

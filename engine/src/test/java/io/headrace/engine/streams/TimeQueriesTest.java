@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Where the data of a time begins, also in streams that have scaled and that were truncated. */
+/** Tests time queries, including on scaled and truncated streams. */
 class TimeQueriesTest {
     private final Rig rig = withStream(2);
     private final long start = rig.now;
@@ -71,7 +71,7 @@ class TimeQueriesTest {
         assertThat(at(99_000)).isEqualTo(cut(id(2, 1), 1, id(4, 2), 1, id(5, 2), 0, id(1, 0), 1));
     }
 
-    /** Writers learn of new segments a moment after these exist. */
+    /** Writers discover new segments shortly after their creation. */
     @Test
     void dataThatCameToOldSegmentsWhileTheStreamScaledIsNotPassedOver() {
         write(10_000, segment(0, 0), "a");

@@ -125,7 +125,7 @@ class TransactionsTest {
         assertThat(state(rig, one)).isEqualTo(TransactionState.COMMITTED);
     }
 
-    /** Also if there are always more to commit. */
+    /** Other changes must run even if more commits are always pending. */
     @Test
     void commitsAndOtherChangesTakeTurns() {
         Rig rig = withStream(1);
@@ -160,7 +160,7 @@ class TransactionsTest {
                 .isEqualTo(new CompletedTransactions(Map.of(one.transaction(), false)));
     }
 
-    /** Its creation has had no turn yet. */
+    /** The transaction is aborted before its creation workflow starts. */
     @Test
     void whoWaitsForOneThatIsAbortedIsTold() {
         Rig rig = new Rig(0, StreamsOptions.of(0, 1).withMaxRuns(1));
@@ -231,7 +231,7 @@ class TransactionsTest {
         assertThat(state(rig, id)).isEqualTo(TransactionState.ABORTED);
     }
 
-    /** Its job comes back when the server does, and commits what it wrote before. */
+    /** The job resumes when the server restarts and commits the events that it wrote before the outage. */
     @Test
     void aNightWithoutAServerAbortsNone() {
         Rig rig = withStream(1);
@@ -306,7 +306,7 @@ class TransactionsTest {
                 .extracting(s -> s.segment().id())
                 .containsExactly(id(0, 3), id(1, 3));
 
-        // A transaction that begins now belongs to the epoch that 4 duplicates, and needs no further epochs.
+        // A new transaction belongs to the reference epoch of epoch 4, so it commits without a roll.
         TransactionCreated next = begin(rig);
         assertThat(names(next.segments())).containsExactly("4@2", "5@2");
         write(rig, next, 4, "c");
@@ -315,7 +315,7 @@ class TransactionsTest {
         assertThat(current(rig, S)).containsExactly("4@4", "5@4");
         assertThat(rig.store.events(segment(4, 4))).containsExactly("c");
 
-        // Epoch 0 is older still: rolled again, and the next scale numbers from the active epoch.
+        // The transaction from epoch 0 causes another roll. The next scaling continues numbering from the active epoch.
         rig.crash();
         commit(rig, older.transaction());
         rig.settle();
@@ -326,7 +326,7 @@ class TransactionsTest {
         assertThat(rig.ask(new StreamCommand.CheckScale(S, 2))).isEqualTo(StreamReply.CheckScaleStatus.SUCCESS);
     }
 
-    /** A writer of bytes does that, without a word to the controller. */
+    /** A byte stream writer seals segments without notifying the controller. */
     @Test
     void whatAClientHasSealedItselfHoldsUpNoCommit() {
         Rig rig = withStream(2);
@@ -343,7 +343,7 @@ class TransactionsTest {
         assertThat(current(rig, S)).containsExactly("0@2", "1@2");
     }
 
-    /** Whoever reaches the store can do that, too. */
+    /** Any client with access to the segment store can delete a segment. */
     @Test
     void norDoesWhatAClientHasDeleted() {
         Rig rig = withStream(2);

@@ -30,7 +30,7 @@ class TruncationTest {
         return (UpdateStreamStatus) rig.ask(new StreamCommand.TruncateStream(S, cut));
     }
 
-    /** Two segments with three events each; then the first one is split, and each new one gets an event. */
+    /** Creates two segments with three events each, splits the first, and appends one event to each successor. */
     private static Rig scaled() {
         Rig rig = withStream(2);
         rig.store.append(segment(0, 0), "1", "2", "3");
@@ -72,14 +72,14 @@ class TruncationTest {
     @Test
     void futureSegments() {
         Rig rig = scaled();
-        // 2@1 is reached and 3@1 is not: 0@0 is read to its end, and goes.
+        // 2@1 is reached and 3@1 is not, so 0@0 is fully read and gets deleted.
         StreamCut cut = cut(id(2, 1), 1, id(3, 1), -1, id(1, 0), 0);
         assertThat(truncate(rig, cut)).isEqualTo(UpdateStreamStatus.SUCCESS);
         assertThat(rig.ask(new StreamCommand.GetHead(S))).isEqualTo(new Cut(cut));
         assertThat(rig.store.segments).doesNotContainKey(segment(0, 0)).containsKey(segment(3, 1));
     }
 
-    /** Clients say -1 of a segment that they have read to its end. */
+    /** Clients report offset -1 for a fully read segment. */
     @Test
     void endsOfSegments() {
         Rig rig = scaled();
@@ -149,7 +149,7 @@ class TruncationTest {
         assertThat(between(rig, beginning, StreamCut.UNBOUNDED)).containsExactlyInAnyOrder("1@0", "4@2", "5@2");
     }
 
-    /** Clients say -1 of a segment that was read to its end, and of one that comes after others that they name. */
+    /** Clients report offset -1 both for fully read segments and for successors of other segments in the cut. */
     @Test
     void segmentsThatWereReadToTheirEndsHaveNothingBehindACut() {
         Rig rig = scaled();

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class WaitersTest {
     private static final long WAIT = 1_000;
 
-    /** A turn that counts how often it is asked for the time: a tick does so for each caller that it looks at. */
+    /** A turn that counts clock reads. A tick reads the clock once per visited caller. */
     private static final class CountingTurn implements Turn<StreamCommand, StreamReply> {
         long now;
         int asked;
@@ -43,12 +43,12 @@ class WaitersTest {
 
         @Override
         public RandomGenerator random() {
-            throw new AssertionError("not expected");
+            throw new AssertionError("unexpected call");
         }
 
         @Override
         public void log(LogRecord record) {
-            throw new AssertionError("not expected");
+            throw new AssertionError("unexpected call");
         }
 
         @Override
@@ -63,12 +63,12 @@ class WaitersTest {
 
         @Override
         public void replyConfirmed(long frame, ReplyTo<? super StreamReply> replyTo, StreamReply reply) {
-            throw new AssertionError("not expected");
+            throw new AssertionError("unexpected call");
         }
 
         @Override
         public void replyAfter(long frame, ReplyTo<? super StreamReply> replyTo, StreamReply reply) {
-            throw new AssertionError("not expected");
+            throw new AssertionError("unexpected call");
         }
 
         @Override
@@ -76,12 +76,12 @@ class WaitersTest {
 
         @Override
         public void mustSucceed() {
-            throw new AssertionError("not expected");
+            throw new AssertionError("unexpected call");
         }
 
         @Override
         public void afterCommit(Runnable output) {
-            throw new AssertionError("not expected");
+            throw new AssertionError("unexpected call");
         }
 
         @Override
@@ -101,26 +101,26 @@ class WaitersTest {
 
         @Override
         public void prefetch(long frame, int bytes) {
-            throw new AssertionError("not expected");
+            throw new AssertionError("unexpected call");
         }
 
         @Override
         public void executeWhenLoaded(long frame, StreamCommand command, ReplyTo<? super StreamReply> replyTo) {
-            throw new AssertionError("not expected");
+            throw new AssertionError("unexpected call");
         }
 
         @Override
         public void executeLater(StreamCommand command, ReplyTo<? super StreamReply> replyTo) {
-            throw new AssertionError("not expected");
+            throw new AssertionError("unexpected call");
         }
 
         @Override
         public void executeAfterDeferred(StreamCommand command) {
-            throw new AssertionError("not expected");
+            throw new AssertionError("unexpected call");
         }
     }
 
-    /** Writes down who is told what. */
+    /** Records each reply with the caller's name. */
     private final class Caller implements ReplyTo<StreamReply> {
         private final String name;
 

@@ -112,7 +112,9 @@ class WatermarkRuleTest {
         assertThat(outcome.next()).isEqualTo(new Watermark(2, 2, cut(id(2, 1), 3, id(3, 1), 4, id(1, 0), 20)));
     }
 
-    /** Lower bounds grow, positions never go back, no writer of the past is ahead of what is said of it. */
+    /**
+     * Lower bounds increase, positions never move backwards, and every active writer's timestamp is within the bounds.
+     */
     @Test
     void anyWriters() {
         for (int seed = 0; seed < 300; seed++) {

@@ -38,7 +38,7 @@ class WatermarksTest {
     private static final StreamsOptions EACH_SECOND = StreamsOptions.of(0, 1).withWatermarkMillis(1_000);
     private static final String MARKS = "s/_MARKa/0.#epoch.0";
 
-    /** A watermark as a client reads it, and where. */
+    /** A decoded watermark and its offset in the mark stream. */
     private record Read(long at, long lower, long upper, StreamCut position) {}
 
     private static Rig rig(int segments, long timeout) {
@@ -58,7 +58,7 @@ class WatermarksTest {
         return (NoteTimestampStatus) rig.ask(new StreamCommand.NoteTimestamp(S, writer, time, position));
     }
 
-    /** All that is in a mark stream, read as clients do. */
+    /** Decodes all watermarks in a mark stream, as a client would. */
     private static List<Read> marks(Rig rig, String segment) {
         ByteBuf in = Unpooled.buffer();
         rig.store.events(segment).forEach(hex -> in.writeByte(HexFormat.fromHexDigits(hex)));
@@ -115,7 +115,7 @@ class WatermarksTest {
         assertThat(revisionMark(rig, MARKS)).isEqualTo(marks.get(1).at());
     }
 
-    /** Whenever they begin, also after a time without writers, and after a former stream of the same name. */
+    /** Covers arbitrary start times, a preceding period without writers, and a recreated stream. */
     @Test
     void writersThatStartWithinAPeriodAreInTheFirstWatermark() {
         Rig rig = rig(1, 0);
@@ -244,7 +244,7 @@ class WatermarksTest {
         assertThat(marks(rig, MARKS).get(1).position()).isEqualTo(cut(id(0, 2), 1));
     }
 
-    /** A position in an epoch that is not in the history yet must not be lost, whenever the stream is looked at. */
+    /** A position in an epoch that is not yet logged must not be lost, regardless of when the stream is checked. */
     @Test
     void aRollingCommitIsNotOvertaken() {
         for (int wait = 0; wait < 60; wait++) {
@@ -285,7 +285,7 @@ class WatermarksTest {
         while (rig.rows(MarkRow.class).isEmpty()) {
             rig.step();
         }
-        // Between the look at the end of the mark stream and the append.
+        // Write between the length query and the append.
         Collections.addAll(rig.store.events(MARKS), "00", "00", "00", "00", "00", "00", "00", "00");
         rig.pass(500);
         assertThat(rig.store.events(MARKS)).hasSize(8);
@@ -357,7 +357,7 @@ class WatermarksTest {
         assertThat(rig.store.executed).isEqualTo(executed);
     }
 
-    /** Watermarks of two days stay. */
+    /** Watermarks from the last two days are retained. */
     @Test
     void oldOnesGo() {
         Rig rig = prepare(new Rig(0, StreamsOptions.of(0, 1).withWatermarkMillis(3_600_000)), 1, 0);
@@ -430,7 +430,9 @@ class WatermarksTest {
         }
     }
 
-    /** Whatever happens meanwhile, each watermark stands there once, and the last one says all. */
+    /**
+     * Verifies that, despite faults, each watermark is written exactly once and the last one has the final position.
+     */
     private static void story(Rig rig, String name) {
         prepare(rig, 2, 2_000);
         for (int i = 1; i <= 4; i++) {

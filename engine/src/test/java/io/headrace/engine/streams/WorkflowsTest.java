@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Some segments cannot be reached for a while: work on others goes on, and all of it is done in the end. */
+/** Verifies that temporarily unreachable segments do not block other work, and that all work eventually completes. */
 class WorkflowsTest {
     private static final StreamName OTHER = new StreamName("s", "b");
 
@@ -51,7 +51,7 @@ class WorkflowsTest {
         assertAllBeginWhenReached(rig, answers);
     }
 
-    /** Each call has the numbers of all that wait for an answer. */
+    /** Each call carries the numbers of all in-flight calls, so their count must be bounded. */
     @Test
     void callsThatAreNotAnsweredAreBounded() {
         Rig rig = withUnreachable(1, 512);

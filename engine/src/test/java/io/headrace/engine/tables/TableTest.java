@@ -30,7 +30,7 @@ class TableTest {
     private final Table fixed = new Table(state, 2, 3);
     private final List<Integer> recordBytes = new ArrayList<>();
 
-    /** What was logged, replayed elsewhere, must give the same state. */
+    /** Receives a replay of all logged records and must end up in the same state. */
     private final LayeredState replayed = new LayeredState();
 
     private final Table hashedReplayed = new Table(replayed, 1, 0);

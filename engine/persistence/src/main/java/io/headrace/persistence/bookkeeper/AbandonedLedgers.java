@@ -9,16 +9,19 @@ import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.api.LedgerMetadata;
 import org.apache.zookeeper.KeeperException;
 
-/** Ledgers that no log refers to any more, as after the rebuild of a partition. AutoRecovery keeps retrying those without a replica. */
+/**
+ * Deletes ledgers that are no longer referenced by any log, for example after a partition rebuild. Otherwise
+ * AutoRecovery would keep retrying those that have no replica left.
+ */
 public final class AbandonedLedgers {
     private AbandonedLedgers() {}
 
     /**
-     * Deletes each ledger of a partition that is older than all ledgers of its current log. This is safe while nodes run, because a log only
-     * adopts newly created ledgers. Blocks.
+     * Deletes each partition's ledgers that are older than every ledger in its current log. This is safe while nodes
+     * are running, because a log only adopts newly created ledgers. This method blocks.
      *
      * @return the number of deleted ledgers
-     * @throws LogException UNAVAILABLE if ZooKeeper fails
+     * @throws LogException UNAVAILABLE if a ZooKeeper request fails
      */
     public static int delete(LogOptions options) throws InterruptedException {
         try (BookKeeperMetadata metadata = BookKeeperMetadata.connect(options)) {
@@ -36,7 +39,7 @@ public final class AbandonedLedgers {
         } catch (IOException | BKException | KeeperException e) {
             throw new LogException(
                     LogException.Kind.UNAVAILABLE,
-                    "cannot delete abandoned ledgers: " + e.getMessage() + ": try again",
+                    "failed to delete abandoned ledgers: " + e.getMessage() + "; try again",
                     e);
         }
     }

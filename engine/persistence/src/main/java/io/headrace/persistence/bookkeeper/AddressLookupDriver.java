@@ -23,13 +23,14 @@ import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 
 /**
- * BookKeeper's ZooKeeper driver, with a lookup for bookie addresses that are not cached. BookKeeper evicts the address of a
- * bookie that changes between read-only and writable, and does not read it again (apache/bookkeeper#4172).
+ * Extends BookKeeper's ZooKeeper metadata driver to look up bookie addresses on a cache miss. BookKeeper evicts a
+ * bookie's address when the bookie switches between read-only and writable, and never reloads it
+ * (apache/bookkeeper#4172).
  */
 public final class AddressLookupDriver extends ZKMetadataClientDriver {
     private @Nullable RegistrationClient registrations;
 
-    /** Makes all BookKeeper clients that this process creates from now on use this driver. */
+    /** Registers this driver for all BookKeeper clients subsequently created in this process. */
     static void register() {
         MetadataDrivers.registerClientDriver(SCHEME, AddressLookupDriver.class, true);
     }
@@ -61,8 +62,8 @@ public final class AddressLookupDriver extends ZKMetadataClientDriver {
         }
 
         /**
-         * Callers block on the result, also on ZooKeeper's event thread, so it cannot wait for the lookup. The last known
-         * address is used meanwhile, which {@link BookieIdentityCheck} makes safe.
+         * Returns immediately, because callers block on the result, even on ZooKeeper's event thread. The last known
+         * address is used until the lookup completes; {@link BookieIdentityCheck} protects against stale addresses.
          */
         @Override
         public CompletableFuture<Versioned<BookieServiceInfo>> getBookieServiceInfo(BookieId bookie) {

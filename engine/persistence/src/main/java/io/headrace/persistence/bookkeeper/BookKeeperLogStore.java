@@ -32,23 +32,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All partition logs of a cluster, on one BookKeeper client and one ZooKeeper session. Thread-safe; connecting and
- * closing block and belong to the main thread.
+ * Stores the partition logs of a cluster, using one shared BookKeeper client and ZooKeeper session. Thread-safe.
+ * Connecting and closing block and should be done on the main thread.
  *
- * <p>The client's own limits are off: it would throttle to 5,000 appends a second, and its back-pressure blocks the
- * calling thread, which here is an event loop. Instead, each log bounds the bytes that it has in flight.
+ * <p>The client's built-in limits are disabled: it would throttle to 5,000 appends per second, and its backpressure
+ * would block the calling event loop. Instead, each log limits its own in-flight bytes.
  */
 public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BookKeeperLogStore.class);
     private static final Pattern PARTITION = Pattern.compile("[A-Za-z0-9-]+");
     private static final long WATCHDOG_MILLIS = 500;
 
-    /** How long {@link #close} waits for ledgers to be closed; the next owner recovers those that are not. */
+    /** How long {@link #close} waits for ledgers to close. The next owner recovers any that remain open. */
     private static final long ENDING_MILLIS = 2_000;
 
     /**
-     * After this, another bookie takes the place of one whose address does not answer, as that of a replaced machine. The timeout of
-     * appends only runs on a connection. TCP has time for a second attempt.
+     * Timeout after which an unreachable bookie, such as one on a replaced machine, is swapped for another. The append
+     * timeout applies only to established connections. The value allows for one TCP retransmission.
      */
     private static final int CONNECT_MILLIS = 2_000;
 
@@ -63,7 +63,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     private final BookieSpace space;
     private final Set<BookKeeperPartitionLog> open = ConcurrentHashMap.newKeySet();
 
-    /** Has a party for each ledger that is being closed, and one for the store. */
+    /** Tracks pending ledger closes: one party per closing ledger, plus one for the store. */
     private final Phaser ending = new Phaser(1);
 
     private BookKeeperLogStore(
@@ -82,15 +82,15 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     }
 
     /**
-     * Connects to ZooKeeper and BookKeeper. Blocks until connected.
+     * Connects to ZooKeeper and BookKeeper, blocking until connected.
      *
-     * @throws LogException UNAVAILABLE if that takes too long
+     * @throws LogException UNAVAILABLE if the connection attempt times out
      */
     public static BookKeeperLogStore connect(LogOptions options) throws InterruptedException {
         return connect(options, () -> PromptBookKeeper.connect(configuration(options), options.zooKeeper()));
     }
 
-    /** Makes BookKeeper's client, which the store closes. */
+    /** Creates the BookKeeper client. The store is responsible for closing it. */
     interface Connecting {
         BookKeeper connect() throws IOException, InterruptedException, BKException, KeeperException;
     }
@@ -127,49 +127,52 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     public void open(String partition, Loop loop, BooleanSupplier wanted, Callback<PartitionLog> opened) {
         if (!PARTITION.matcher(partition).matches()) {
             throw new IllegalArgumentException(
-                    "a partition is named by letters, digits and -, not by \"" + partition + "\"");
+                    "partition name must consist of letters, digits and '-', got \"" + partition + "\"");
         }
         new LogOpening(new LogContext(partition, loop, options, nodes, ledgers, space, open, ending), wanted, opened)
                 .start();
     }
 
     /**
-     * Makes sure that enough bookies can be reached and take data, by writing an entry to a ledger that is deleted again.
-     * Blocks, for some seconds if bookies do not answer.
+     * Verifies that enough bookies are reachable and writable by writing an entry to a temporary ledger. May block for
+     * several seconds if bookies are unresponsive.
      *
-     * @throws LogException if not
+     * @throws LogException if the write fails
      */
     public void verifyWritable() throws InterruptedException {
         ledgers.tryWriting();
     }
 
     /**
-     * Publishes the racks for re-replication, and starts to update {@link #replication} and {@link #space}. Blocks.
+     * Publishes the rack mapping for re-replication and starts updating {@link #replication} and {@link #space}. This
+     * method blocks.
      *
-     * @throws LogException UNAVAILABLE if ZooKeeper rejects the racks
+     * @throws LogException UNAVAILABLE if the rack mapping cannot be written to ZooKeeper
      */
     public void monitorBookies() throws InterruptedException {
         try {
             BookieRacks.publish(metadata, options.bookieRacks());
         } catch (KeeperException e) {
             throw new LogException(
-                    LogException.Kind.UNAVAILABLE, "cannot store the racks in ZooKeeper: " + e.getMessage(), e);
+                    LogException.Kind.UNAVAILABLE,
+                    "failed to store the rack mapping in ZooKeeper: " + e.getMessage(),
+                    e);
         }
         monitor.start();
         space.start(background);
     }
 
-    /** The latest report on the ledgers of all partitions; empty before the first one. */
+    /** Returns the latest replication report for all partitions, or empty if none is available yet. */
     public Optional<ReplicationReport> replication() {
         return monitor.report();
     }
 
-    /** The free disk space of the bookies. */
+    /** Returns the monitor for free disk space on the bookies. */
     public BookieSpace space() {
         return space;
     }
 
-    /** Append statistics of each open log. */
+    /** Returns the append statistics for each open log. */
     public List<LogNumbers> numbers() {
         return open.stream().map(BookKeeperPartitionLog::numbers).toList();
     }
@@ -180,12 +183,12 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
                 log.tick();
             } catch (RejectedExecutionException e) {
                 // An exception would cancel the timer for all logs.
-                LOG.debug("The loop of an open log has ended", e);
+                LOG.debug("Event loop of an open log has been shut down", e);
             }
         }
     }
 
-    /** The ZooKeeper session used for descriptors. */
+    /** Returns the ZooKeeper session used for log descriptors. */
     ZooKeeperSession session() {
         return session;
     }
@@ -198,7 +201,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         return ledgers;
     }
 
-    /** Disconnects. Logs that are still open fail. */
+    /** Disconnects from BookKeeper and ZooKeeper. Any logs that are still open will fail. */
     @Override
     public void close() {
         monitor.close();
@@ -206,7 +209,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         try {
             ending.awaitAdvanceInterruptibly(ending.arrive(), ENDING_MILLIS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            LOG.debug("Some ledgers were not closed", e);
+            LOG.debug("Timed out waiting for ledgers to close", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -219,7 +222,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
                 client.close();
             }
         } catch (BKException e) {
-            LOG.warn("The BookKeeper client did not close cleanly", e);
+            LOG.warn("Failed to close the BookKeeper client", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -246,7 +249,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
             BookieRacks.configure(conf, options.bookieRacks());
         }
         options.certificate().ifPresent(certificate -> certificate.addTo(conf));
-        // If ensemble changes were delayed, entries acknowledged before the change is recorded could be lost.
+        // With delayed ensemble changes, entries acknowledged before the change is recorded could be lost.
         conf.setDelayEnsembleChange(false);
         conf.setBatchReadEnabled(false);
         conf.setEnableDigestTypeAutodetection(false);

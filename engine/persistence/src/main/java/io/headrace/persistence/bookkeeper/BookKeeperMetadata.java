@@ -23,7 +23,7 @@ import org.apache.zookeeper.data.Stat;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Blocking access to the metadata of ledgers and bookies. Calls wait while ZooKeeper is unavailable. Thread-safe. */
+/** Provides blocking access to ledger and bookie metadata. Calls wait while ZooKeeper is unavailable. Thread-safe. */
 public final class BookKeeperMetadata implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BookKeeperMetadata.class);
     private static final String WRITABLE = "/ledgers/available";
@@ -38,7 +38,7 @@ public final class BookKeeperMetadata implements AutoCloseable {
         this.zooKeeper = ((ZKMetadataClientDriver) client.getMetadataClientDriver()).getZk();
     }
 
-    /** Connects a client of its own, which {@link #close} closes. */
+    /** Creates an instance with a dedicated BookKeeper client, which is closed by {@link #close}. */
     public static BookKeeperMetadata connect(LogOptions options)
             throws IOException, InterruptedException, BKException, KeeperException {
         return new BookKeeperMetadata(
@@ -53,7 +53,7 @@ public final class BookKeeperMetadata implements AutoCloseable {
         return zooKeeper;
     }
 
-    /** Makes later reads see all writes that ZooKeeper has completed so far. */
+    /** Ensures that subsequent reads see all writes that ZooKeeper has committed so far. */
     public void sync() throws KeeperException, InterruptedException {
         BlockingQueue<Integer> result = new LinkedBlockingQueue<>();
         zooKeeper.sync("/", (rc, path, context) -> result.add(rc), null);
@@ -63,14 +63,14 @@ public final class BookKeeperMetadata implements AutoCloseable {
         }
     }
 
-    /** Returns the id that the next ledger gets, without allocating it; at most 2^31 - 1. */
+    /** Returns the next ledger ID without allocating it. The result is at most 2^31 - 1. */
     public long nextLedgerId() throws KeeperException, InterruptedException {
-        // An id is the number of a sequential child. The child version counts both creations and deletions.
+        // Ledger IDs are the sequence numbers of child znodes. The child version counts both creations and deletions.
         Stat stat = zooKeeper.exists("/ledgers/idgen", false);
         return stat == null ? 0 : Integer.toUnsignedLong(stat.getCversion() + stat.getNumChildren()) / 2;
     }
 
-    /** Returns the metadata of a ledger; empty if it does not exist. */
+    /** Returns the metadata of a ledger, or empty if the ledger does not exist. */
     public Optional<LedgerMetadata> ledger(long id) throws IOException, InterruptedException {
         try {
             return Optional.of(
@@ -79,7 +79,7 @@ public final class BookKeeperMetadata implements AutoCloseable {
             if (BKException.getExceptionCode(e) == BKException.Code.NoSuchLedgerExistsOnMetadataServerException) {
                 return Optional.empty();
             }
-            throw new IOException("cannot read the metadata of ledger " + id, e);
+            throw new IOException("failed to read metadata for ledger " + id, e);
         }
     }
 
@@ -95,7 +95,7 @@ public final class BookKeeperMetadata implements AutoCloseable {
         return all;
     }
 
-    /** Returns the ids of the registered bookies, writable or not. */
+    /** Returns the IDs of all registered bookies, including read-only ones. */
     public Set<String> runningBookies() throws KeeperException, InterruptedException {
         Set<String> running = children(WRITABLE);
         running.remove("readonly");
@@ -107,12 +107,17 @@ public final class BookKeeperMetadata implements AutoCloseable {
         return children(READ_ONLY);
     }
 
-    /** Returns the ids of the bookies that have ever started and have not been {@linkplain #declareLost declared lost}. */
+    /**
+     * Returns the IDs of all bookies that have ever started and have not been {@linkplain #declareLost declared lost}.
+     */
     public Set<String> expectedBookies() throws KeeperException, InterruptedException {
         return children(COOKIES);
     }
 
-    /** Stops other bookies and clients from waiting for a bookie. It rejoins if it is started with its disk after all. */
+    /**
+     * Declares a bookie lost, so that clients and other bookies stop waiting for it. The bookie can still rejoin if it
+     * is restarted with its disk.
+     */
     public void declareLost(String bookie) throws KeeperException, InterruptedException {
         for (String parent : List.of(WRITABLE, READ_ONLY, COOKIES)) {
             try {
@@ -123,7 +128,7 @@ public final class BookKeeperMetadata implements AutoCloseable {
         }
     }
 
-    /** Sets the data of a ZooKeeper node, creating it and its parents if necessary; returns its new version. */
+    /** Sets the data of a znode, creating it and its parents if necessary, and returns the new version. */
     public int put(String path, byte[] data) throws KeeperException, InterruptedException {
         if (zooKeeper.exists(path, false) == null) {
             try {
@@ -149,7 +154,7 @@ public final class BookKeeperMetadata implements AutoCloseable {
         try {
             client.close();
         } catch (BKException e) {
-            LOG.warn("The BookKeeper client did not close cleanly", e);
+            LOG.warn("Failed to close the BookKeeper client", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

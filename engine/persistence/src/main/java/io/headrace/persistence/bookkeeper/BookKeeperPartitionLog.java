@@ -24,23 +24,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log of one partition, as written by one owner. Everything runs on the owner's loop except the counters of
- * {@link OpenLedger}. Acknowledgements that arrive together cost one task of the loop.
+ * A partition log on BookKeeper, valid for one epoch. All state except the {@link OpenLedger} counters is confined to
+ * the owner's event loop. Acknowledgements that arrive together are handled in a single task.
  *
- * <p><b>Rolling over</b> to the next ledger. The ledger is created ahead of time. At a frame boundary new frames are
- * held back; meanwhile the descriptor gets the ledger together with the frame it will start with, and the old ledger
- * gets its last acknowledgements. Only when both are done are the held frames sent. Hence a ledger that holds a frame
- * proves that all frames before it had been acknowledged, and recovery can tell a gap (damage) from a tail that was
- * never acknowledged. If the next ledger cannot be created, or ZooKeeper is away, the log goes on in the present one and
- * tries again later.
+ * <p><b>Rollover.</b> The next ledger is created in advance. At a frame boundary, new frames are buffered until the
+ * descriptor lists the new ledger with its first frame number and all appends to the old ledger are acknowledged. A
+ * non-empty ledger therefore proves that all earlier frames were acknowledged, which lets recovery distinguish a gap
+ * (corruption) from an unacknowledged tail. If the next ledger cannot be created or ZooKeeper is unavailable, the log
+ * keeps writing to the current ledger and retries later.
  */
 final class BookKeeperPartitionLog implements PartitionLog {
     private static final Logger LOG = LoggerFactory.getLogger(BookKeeperPartitionLog.class);
 
-    /** Only whole ledgers can be deleted, so they are rolled at this size while the bookies are nearly full. */
+    /** Rollover size while the bookies are low on disk space. It is small because only whole ledgers can be deleted. */
     private static final long SHORT_ROLL_BYTES = 1L << 20;
 
-    // Fixed at opening.
+    // Set when the log is opened.
     private final LogContext context;
     private final Loop loop;
     private final OwnedDescriptor owned;
@@ -48,22 +47,22 @@ final class BookKeeperPartitionLog implements PartitionLog {
     private final LedgerReads reads;
     private final OwnershipLease lease;
 
-    // Appends.
+    // Append state.
     private final PendingAppends pending;
     private final AtomicBoolean progressing = new AtomicBoolean();
     private OpenLedger current;
 
-    // Rolling over.
+    // Rollover state.
     private @Nullable LedgerHandle next;
     private boolean creating;
     private boolean rolling;
     private boolean nextIsNamed;
     private final ArrayDeque<ByteBuf> held = new ArrayDeque<>();
 
-    /** After a failure to create the next ledger, the size of the current one at which to retry. */
+    /** Size of the current ledger at which a failed ledger creation is retried. */
     private long createAtBytes;
 
-    // The end.
+    // Failure and shutdown state.
     private boolean doubted;
     private @Nullable LogException failure;
     private boolean closed;
@@ -120,7 +119,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
             rollIfFull();
         }
         if (pending.bytes() > context.options().maxPendingBytes()) {
-            findCause(pending.bytes() + " bytes of log " + name() + " wait for storage");
+            findCause("log " + name() + " has too many unacknowledged bytes: " + pending.bytes());
         }
     }
 
@@ -185,7 +184,9 @@ final class BookKeeperPartitionLog implements PartitionLog {
         }
     }
 
-    /** Renews the lease, and fails the log if its oldest append is overdue. Called periodically by the store's timer. */
+    /**
+     * Renews the lease and fails the log if its oldest append has timed out. Called periodically by the store's timer.
+     */
     void tick() {
         loop.execute(() -> {
             if (closed || failure != null) {
@@ -193,7 +194,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
             }
             lease.renewIfDue();
             if (isShortOfSpace() && !rolling && !doubted) {
-                // Paused writers would never reach the size for a retry.
+                // While writers are paused, the ledger would never reach the retry threshold.
                 createAtBytes = 0;
                 rollIfFull();
             }
@@ -210,7 +211,8 @@ final class BookKeeperPartitionLog implements PartitionLog {
             return;
         }
         complete();
-        // An idle writer would not notice that its ledger has moved, and would keep reading from the previous bookies.
+        // An idle writer would not detect that its ledger was re-replicated, and would keep reading from the previous
+        // bookies.
         long id = current.handle().getId();
         context.ledgers().ifClosed(id, loop, () -> {
             if (!closed && failure == null && current.handle().getId() == id) {
@@ -219,7 +221,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
         });
     }
 
-    /** May be read on any thread. */
+    /** Returns the append statistics. Thread-safe. */
     LogNumbers numbers() {
         return pending.numbers();
     }
@@ -233,7 +235,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
         return context.partition();
     }
 
-    /** Called on any thread when an append was acknowledged or has failed. */
+    /** Called on any thread when an append is acknowledged or fails. */
     private void progress() {
         if (progressing.compareAndSet(false, true)) {
             loop.execute(() -> {
@@ -259,8 +261,9 @@ final class BookKeeperPartitionLog implements PartitionLog {
         }
 
         if (code == BKException.Code.LedgerFencedException) {
-            // A new owner raises the epoch before it fences. Copying the data of a lost bookie only fences.
-            findCause("ledger " + current.handle().getId() + " of log " + name() + " was closed while it was written");
+            // A new owner increments the epoch before fencing, whereas re-replication fences without changing the
+            // epoch.
+            findCause("ledger " + current.handle().getId() + " of log " + name() + " was closed while being written");
         } else if (code != BKException.Code.OK) {
             findCause(Ledgers.failure("appending to ledger " + current.handle().getId(), code));
         } else {
@@ -268,7 +271,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
         }
     }
 
-    // ---- Rolling over
+    // ---- Rollover
 
     private void rollIfFull() {
         LedgerHandle ready = next;
@@ -302,7 +305,10 @@ final class BookKeeperPartitionLog implements PartitionLog {
         context.ledgers().create(name(), loop, Callback.of(this::nextCreated, cause -> {
             creating = false;
             createAtBytes = current.bytes() + rollBytes() / 4;
-            LOG.warn("Log {} stays in its ledger for now: no new one can be created: {}", name(), cause.getMessage());
+            LOG.warn(
+                    "Failed to create a new ledger for log {}, continuing with the current one: {}",
+                    name(),
+                    cause.getMessage());
         }));
     }
 
@@ -329,7 +335,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
         while (!held.isEmpty()) {
             current.append(held.remove());
         }
-        // Spares the next owner a recovery. It also fails harmlessly if that owner is there already.
+        // Closing saves the next owner a ledger recovery. It fails harmlessly if ownership has already changed.
         old.asyncClose((rc, handle, ctx) -> {}, null);
         rollIfFull();
     }
@@ -369,7 +375,8 @@ final class BookKeeperPartitionLog implements PartitionLog {
                             loop,
                             Callback.of(
                                     done -> forget(ledger),
-                                    cause -> LOG.warn("Ledger {} will be deleted later", ledger.id(), cause)));
+                                    cause -> LOG.warn(
+                                            "Failed to delete ledger {}, will retry later", ledger.id(), cause)));
         }
     }
 
@@ -395,10 +402,11 @@ final class BookKeeperPartitionLog implements PartitionLog {
                 });
     }
 
-    // ---- Failing
+    // ---- Failure handling
 
     private LogException fenced() {
-        return new LogException(LogException.Kind.FENCED, "log " + name() + " has a newer owner than epoch " + epoch());
+        return new LogException(
+                LogException.Kind.FENCED, "log " + name() + " at epoch " + epoch() + " was fenced by a newer owner");
     }
 
     private static boolean isFenced(Throwable cause) {
@@ -410,8 +418,8 @@ final class BookKeeperPartitionLog implements PartitionLog {
     }
 
     /**
-     * Fails the log: with FENCED if the descriptor names a new owner, else with what is suspected. A writer that was
-     * replaced may see any error first, and must not take the log back.
+     * Fails the log with FENCED if the descriptor has a newer epoch, and with {@code suspected} otherwise. A replaced
+     * owner may encounter an unrelated error first, and must not reacquire the log.
      */
     private void findCause(LogException suspected) {
         if (doubted) {
@@ -431,12 +439,15 @@ final class BookKeeperPartitionLog implements PartitionLog {
         fail(
                 cause instanceof LogException e
                         ? e
-                        : new LogException(LogException.Kind.UNAVAILABLE, "changing a descriptor failed", cause));
+                        : new LogException(
+                                LogException.Kind.UNAVAILABLE,
+                                "failed to update the descriptor of log " + name(),
+                                cause));
     }
 
     private void fail(LogException cause) {
         if (failure == null && !closed) {
-            LOG.warn("Log {} fails at epoch {}: {}", name(), epoch(), cause.getMessage());
+            LOG.warn("Log {} failed at epoch {}: {}", name(), epoch(), cause.getMessage());
             failure = cause;
             letGo();
             pending.fail(cause);
@@ -449,7 +460,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
         while (!held.isEmpty()) {
             held.remove().release();
         }
-        // Gives back the buffers of appends in flight; closes the ledger after its last acknowledged entry.
+        // Releases the buffers of in-flight appends and closes the ledger at its last acknowledged entry.
         context.ending().register();
         current.handle().asyncClose((rc, handle, ctx) -> context.ending().arriveAndDeregister(), null);
         if (next != null) {
@@ -457,7 +468,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
         }
     }
 
-    /** The ledger created ahead is empty; it is deleted unless the descriptor may name it. */
+    /** Closes the empty, pre-created ledger and deletes it unless the descriptor may reference it. */
     private void dropNext() {
         LedgerHandle unused = next;
         next = null;

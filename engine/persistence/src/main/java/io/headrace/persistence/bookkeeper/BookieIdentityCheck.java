@@ -21,15 +21,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies on every connection that the client has reached the bookie that it meant. BookKeeper's protocol does not carry
- * the bookie id, so after a stale address lookup one bookie would acknowledge entries on behalf of another.
+ * Verifies that each client connection has reached the intended bookie. The BookKeeper protocol does not carry the
+ * bookie ID, so with a stale address one bookie could acknowledge entries on behalf of another.
  *
- * <p>The client's first request is an authentication message with the expected id. A bookie with another id closes the
- * connection and processes none of its requests. Bookies without the check ignore the message, and clients that do not send
- * it are served, so versions can be mixed during an upgrade.
+ * <p>The client's first request is an authentication message that contains the expected ID. A bookie with a different
+ * ID closes the connection without processing any requests. Bookies without the check ignore the message, and clients
+ * that do not send it are still served, so versions can be mixed during an upgrade.
  *
- * <p>BookKeeper exposes neither the bookie id of a client connection nor a request filter. Both are accessed by reflection,
- * which fails with an exception if another version of BookKeeper renames the fields.
+ * <p>BookKeeper exposes neither the bookie ID of a client connection nor a request filter. Both are accessed by
+ * reflection, which throws an exception if a different BookKeeper version renames the fields.
  */
 public final class BookieIdentityCheck implements ClientAuthProvider.Factory {
     private static final Logger LOG = LoggerFactory.getLogger(BookieIdentityCheck.class);
@@ -76,7 +76,9 @@ public final class BookieIdentityCheck implements ClientAuthProvider.Factory {
             @Override
             public void process(AuthToken response, GenericCallback<AuthToken> send) {}
 
-            /** The bookie reads requests in order, so later ones need not wait for its response. */
+            /**
+             * Sends the expected ID. The bookie reads requests in order, so there is no need to wait for the response.
+             */
             private void sendId() {
                 Objects.requireNonNull(sender).operationComplete(BKException.Code.OK, expected);
                 completed.operationComplete(BKException.Code.OK, null);
@@ -89,7 +91,7 @@ public final class BookieIdentityCheck implements ClientAuthProvider.Factory {
             return FieldUtils.readField(FieldUtils.readField(connection, "this$0", true), "bookieId", true)
                     .toString();
         } catch (IllegalAccessException e) {
-            throw new IllegalStateException("cannot determine the bookie id of a connection", e);
+            throw new IllegalStateException("cannot determine the bookie ID of the connection", e);
         }
     }
 
@@ -102,7 +104,7 @@ public final class BookieIdentityCheck implements ClientAuthProvider.Factory {
                     && request.getAuthRequest().getAuthPluginName().equals(PLUGIN)
                     && !id.equals(new String(request.getAuthRequest().getPayload(), StandardCharsets.UTF_8))) {
                 LOG.info(
-                        "Rejecting a connection from {}, which expects another bookie than {}",
+                        "Rejecting connection from {}: the requested bookie ID does not match {}",
                         channel.remoteAddress(),
                         id);
                 channel.attr(REJECTED).set(true);

@@ -13,12 +13,15 @@ import org.apache.zookeeper.KeeperException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps a node's {@link ReplicationReport} current, on a thread of its own. */
+/** Periodically refreshes the node's {@link ReplicationReport} on a dedicated thread. */
 final class BookieMonitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BookieMonitor.class);
     private static final long CHECK_MILLIS = 2_000;
 
-    /** A report reads the metadata of every ledger, so a healthy one is kept this long unless bookies come or go. */
+    /**
+     * How long a healthy report is cached unless bookies join or leave. Building a report reads the metadata of every
+     * ledger.
+     */
     private static final long HEALTHY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final ScheduledExecutorService executor =
@@ -57,7 +60,7 @@ final class BookieMonitor implements AutoCloseable {
         } catch (IOException | KeeperException | RuntimeException e) {
             haveBookiesChanged.set(true);
             if (!executor.isShutdown()) {
-                LOG.warn("Cannot check the replication of the ledgers: {}", e.toString());
+                LOG.warn("Failed to check ledger replication: {}", e.toString());
             }
         }
     }

@@ -14,18 +14,21 @@ import org.apache.bookkeeper.net.NetworkTopology;
 import org.apache.zookeeper.KeeperException;
 
 /**
- * Tells BookKeeper the rack of each bookie by its host, so that each frame is spread over racks where possible.
- * BookKeeper instantiates this class by name, so the racks are passed in the client's configuration.
+ * Maps bookie hosts to racks, so that BookKeeper replicates each frame across racks where possible. BookKeeper
+ * instantiates this class by name, so the mapping is passed in the client configuration.
  */
 public final class BookieRacks extends AbstractDNSToSwitchMapping {
     private static final String RACKS = "headraceBookieRacks";
 
-    // Not a comma: BookKeeper's configuration would split the value there.
+    // A comma cannot be used, because BookKeeper's configuration treats it as a list delimiter.
     private static final String SEPARATOR = ";";
 
     private static final String PATH = "/headrace/bookie-racks";
 
-    /** Stores the racks in ZooKeeper, so that re-replication uses the same ones as the nodes. Blocks. */
+    /**
+     * Stores the rack mapping in ZooKeeper, so that re-replication uses the same mapping as the nodes. This method
+     * blocks.
+     */
     static void publish(BookKeeperMetadata metadata, Map<String, String> racks)
             throws KeeperException, InterruptedException {
         String text = racks.entrySet().stream()
@@ -34,7 +37,7 @@ public final class BookieRacks extends AbstractDNSToSwitchMapping {
         metadata.put(PATH, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Returns the racks, by host, of the node that started last. Blocks. */
+    /** Returns the host-to-rack mapping published by the most recently started node. This method blocks. */
     public static Map<String, String> published(BookKeeperMetadata metadata)
             throws KeeperException, InterruptedException {
         try {
@@ -44,7 +47,7 @@ public final class BookieRacks extends AbstractDNSToSwitchMapping {
         }
     }
 
-    /** Puts the racks, by host, into a client's configuration. */
+    /** Adds the host-to-rack mapping to a client configuration. */
     static void configure(ClientConfiguration conf, Map<String, String> racks) {
         conf.setProperty(RackawareEnsemblePlacementPolicyImpl.REPP_DNS_RESOLVER_CLASS, BookieRacks.class.getName());
         conf.setProperty(
@@ -55,7 +58,10 @@ public final class BookieRacks extends AbstractDNSToSwitchMapping {
                                 .collect(Collectors.joining(SEPARATOR)));
     }
 
-    /** All locations must have the same depth, so a rack without a region is put into the default region. */
+    /**
+     * Returns the network location of a rack. All locations must have the same depth, so the default region is added if
+     * none is given.
+     */
     private static String location(String rack) {
         return rack.contains("/") ? "/" + rack : NetworkTopology.DEFAULT_REGION + "/" + rack;
     }
@@ -81,6 +87,6 @@ public final class BookieRacks extends AbstractDNSToSwitchMapping {
 
     @Override
     public void reloadCachedMappings() {
-        // nothing is kept
+        // Nothing is cached.
     }
 }

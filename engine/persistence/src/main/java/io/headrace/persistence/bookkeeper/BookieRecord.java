@@ -18,14 +18,15 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * The state that a bookie keeps in ZooKeeper, where it survives damage to the bookie's disk. Only that bookie writes it.
+ * Bookie state that is stored in ZooKeeper so that it survives disk corruption or loss. Each bookie writes only its own
+ * record.
  *
  * @param address the advertised {@code host:port}
- * @param isFinal whether the bookie has shut down cleanly, so that it has acknowledged nothing beyond {@code lastEntries}
- * @param lastEntries by ledger id, the highest entry id known to be synced; closed ledgers may be omitted
- * @param incomplete ledgers of which the bookie lacks entries that it could not copy from other bookies
- * @param unconfirmed open ledgers whose end the bookie cannot confirm, because other bookies do not respond
- * @param isVerified whether the bookie has verified or repaired all its ledgers since it started
+ * @param isFinal whether the bookie shut down cleanly, in which case it acknowledged nothing beyond {@code lastEntries}
+ * @param lastEntries the highest entry ID known to be synced, keyed by ledger ID; closed ledgers may be omitted
+ * @param incomplete ledgers with missing entries that could not be copied from other bookies
+ * @param unconfirmed open ledgers whose last entry cannot be confirmed because other bookies are not responding
+ * @param isVerified whether the bookie has verified or repaired all its ledgers since startup
  */
 public record BookieRecord(
         String address,
@@ -34,7 +35,7 @@ public record BookieRecord(
         Set<Long> incomplete,
         Set<Long> unconfirmed,
         boolean isVerified) {
-    /** The parent of all records, which are named by bookie id. */
+    /** The parent znode of all records. Each child is named after a bookie ID. */
     public static final String ROOT = "/headrace/bookies";
 
     private static final int VERSION = 1;
@@ -45,7 +46,7 @@ public record BookieRecord(
         unconfirmed = Set.copyOf(unconfirmed);
     }
 
-    /** Reads the record of a bookie; empty if it has none. Blocks. */
+    /** Reads a bookie's record, or returns empty if it does not exist. This method blocks. */
     public static Optional<BookieRecord> read(ZooKeeper zooKeeper, String bookie)
             throws IOException, KeeperException, InterruptedException {
         try {
@@ -55,7 +56,10 @@ public record BookieRecord(
         }
     }
 
-    /** Returns the stored form: a version byte, then the components in order, collections sorted and preceded by their size. */
+    /**
+     * Serializes this record as a version byte followed by the components in order. Collections are sorted and prefixed
+     * with their size.
+     */
     public byte[] encode() throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
@@ -81,8 +85,8 @@ public record BookieRecord(
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
         int version = in.readUnsignedByte();
         if (version != VERSION) {
-            throw new IOException(
-                    "a record under " + ROOT + " has the unknown format " + version + ": upgrade Headrace");
+            throw new IOException("bookie record under " + ROOT + " has unsupported format version " + version
+                    + "; upgrade Headrace");
         }
         String address = in.readUTF();
         boolean isFinal = in.readBoolean();

@@ -18,14 +18,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls the free disk space of the bookies, so that writers can be paused while the bookies are still writable. Freeing
- * space needs some: moving data to long-term storage, deleting streams and opening partitions all write to the log.
- * Thread-safe; no method blocks.
+ * Polls free disk space on the bookies, so that writers can be paused before the bookies become read-only. Reclaiming
+ * space itself requires free space: moving data to long-term storage, deleting streams and opening partitions all write
+ * to the log. Thread-safe and non-blocking.
  */
 public final class BookieSpace {
     private static final Logger LOG = LoggerFactory.getLogger(BookieSpace.class);
 
-    /** Enough to replay the journal, and more than a bookie writes between two checks of its disk. */
+    /** Large enough to replay the journal, and larger than the amount a bookie writes between two disk checks. */
     private static final long MAX_RESERVE_BYTES = 512L << 20;
 
     private static final int RESERVES_PER_DISK = 8;
@@ -33,7 +33,7 @@ public final class BookieSpace {
     private static final long MIN_POLL_MILLIS = 100;
     private static final long MAX_POLL_MILLIS = 5_000;
 
-    /** A bookie is polled again before it could reach the limit at this write rate. */
+    /** Assumed peak write rate, used to schedule the next poll before a bookie can reach the limit. */
     private static final long BYTES_PER_MILLI = 2L << 20;
 
     private static final long TOTAL_AND_FREE =
@@ -58,22 +58,22 @@ public final class BookieSpace {
         this.ensembleSize = ensembleSize;
     }
 
-    /** Returns the free bytes below which a bookie with a disk of the given size becomes read-only. */
+    /** Returns the free space, in bytes, below which a bookie with the given disk size becomes read-only. */
     public static long reserveBytes(long diskBytes) {
         return Math.min(MAX_RESERVE_BYTES, diskBytes / RESERVES_PER_DISK);
     }
 
-    /** Returns the free bytes at which paused writers resume. */
+    /** Returns the free space, in bytes, at which paused writers resume. */
     public static long resumeBytes(long diskBytes) {
         return PAUSE_RESERVES * reserveBytes(diskBytes) + reserveBytes(diskBytes) / 4;
     }
 
-    /** Whether writers must pause, because too few bookies have space for a ledger. */
+    /** Returns whether writers must pause because too few bookies have enough space to form an ensemble. */
     public boolean isShort() {
         return isShort;
     }
 
-    /** Returns the free bytes of the running bookies that have responded, by bookie id. */
+    /** Returns the free bytes on each running bookie that has responded, keyed by bookie ID. */
     public Map<String, Long> freeBytes() {
         Map<String, Long> free = new TreeMap<>();
         disks.forEach((bookie, disk) -> free.put(bookie.toString(), disk.freeBytes));
@@ -124,9 +124,9 @@ public final class BookieSpace {
         boolean wasShort = isShort;
         isShort = low > 0 && disks.size() - low < ensembleSize;
         if (isShort && !wasShort) {
-            LOG.warn("The bookies are nearly full, so writers are paused; free bytes: {}", freeBytes());
+            LOG.warn("Pausing writers because bookies are low on disk space; free bytes: {}", freeBytes());
         } else if (wasShort && !isShort) {
-            LOG.info("Writers no longer wait for space on the bookies");
+            LOG.info("Resuming writers that were paused for low bookie disk space");
         }
     }
 }

@@ -16,14 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The ZooKeeper nodes that hold log descriptors. Reads see the newest write; writes are compare-and-set, and a lost or
- * doubtful answer is resolved by reading the node again and looking for the write's attempt id, never by guessing.
+ * Reads and writes log descriptors in ZooKeeper. Reads see the latest write, and writes use compare-and-set. If a
+ * response is lost or ambiguous, the outcome is determined by reading the znode back and comparing the attempt ID.
  *
- * <p>Thread-safe; callbacks run on a thread of the ZooKeeper client or on the timer.
+ * <p>Thread-safe. Callbacks run on a ZooKeeper client thread or on the timer thread.
  */
 final class DescriptorNodes {
     static final String ROOT = "/headrace/logs";
-    /** The version to expect of a node that does not exist. */
+    /** The expected version for a znode that does not exist. */
     static final int ABSENT = -1;
 
     private static final Logger LOG = LoggerFactory.getLogger(DescriptorNodes.class);
@@ -33,14 +33,16 @@ final class DescriptorNodes {
     private final ScheduledExecutorService timer;
     private final long deadlineMillis;
 
-    /** A descriptor and the version of the node that held it; {@link #ABSENT} with an empty descriptor if none did. */
+    /**
+     * A descriptor and its znode version. A missing znode is represented by an empty descriptor and {@link #ABSENT}.
+     */
     record Stored(LogDescriptor descriptor, int version) {}
 
     /**
-     * How a write ended.
+     * The result of a write.
      *
-     * @param applied whether it took effect
-     * @param stored what the node holds now: the written descriptor, or another one that was in the way
+     * @param applied whether the write took effect
+     * @param stored the current znode content: either the written descriptor or a conflicting one
      */
     record Outcome(boolean applied, Stored stored) {}
 
@@ -50,17 +52,22 @@ final class DescriptorNodes {
         this.deadlineMillis = deadlineMillis;
     }
 
-    /** False if reads and writes would have to wait for a connection. */
+    /** Returns false if reads and writes would have to wait for a connection. */
     boolean isConnected() {
         return session.isConnected();
     }
 
-    /** Reads the newest descriptor. Fails with CORRUPT if it cannot be understood, else with UNAVAILABLE. */
+    /**
+     * Reads the latest descriptor. Fails with CORRUPT if it cannot be decoded, and with UNAVAILABLE on any other error.
+     */
     void read(String partition, Callback<Stored> callback) {
         new Read(partition, callback, System.nanoTime()).attempt();
     }
 
-    /** Replaces the descriptor if the node still has {@code version}. An UNAVAILABLE failure leaves the outcome open. */
+    /**
+     * Replaces the descriptor if the znode is still at {@code version}. After an UNAVAILABLE failure, the outcome is
+     * unknown.
+     */
     void write(String partition, int version, LogDescriptor descriptor, Callback<Outcome> callback) {
         new Write(partition, version, descriptor, callback, System.nanoTime()).attempt();
     }
@@ -76,7 +83,7 @@ final class DescriptorNodes {
         };
     }
 
-    /** Runs {@code again} after a pause, or {@code giveUp} if the time is up. */
+    /** Schedules {@code again} after a backoff, or runs {@code giveUp} if the timeout has expired. */
     private void later(long startNanos, Runnable again, Runnable giveUp) {
         if (System.nanoTime() - startNanos > TimeUnit.MILLISECONDS.toNanos(deadlineMillis)) {
             giveUp.run();
@@ -85,14 +92,14 @@ final class DescriptorNodes {
         try {
             var unused = timer.schedule(again, RETRY_MILLIS, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            giveUp.run(); // closing
+            giveUp.run(); // the store is closing
         }
     }
 
     static LogException unavailable(String partition, String what, Code code) {
         return new LogException(
                 LogException.Kind.UNAVAILABLE,
-                what + " the descriptor of log " + partition + " failed: ZooKeeper says " + code,
+                what + " the descriptor of log " + partition + " failed: ZooKeeper returned " + code,
                 KeeperException.create(code));
     }
 
@@ -108,7 +115,7 @@ final class DescriptorNodes {
         }
 
         void attempt() {
-            // A ZooKeeper server may lag behind; sync, sent first on the same session, makes it catch up.
+            // The ZooKeeper server may be lagging. A preceding sync on the same session forces it to catch up.
             var client = session.client();
             client.sync(path(partition), (rc, path, context) -> {}, null);
             client.getData(path(partition), false, (rc, path, context, data, stat) -> answered(rc, data, stat), null);
@@ -134,7 +141,7 @@ final class DescriptorNodes {
             } catch (IllegalArgumentException e) {
                 callback.failed(new LogException(
                         LogException.Kind.CORRUPT,
-                        "the descriptor of log " + partition + " is damaged: " + e.getMessage(),
+                        "descriptor of log " + partition + " is corrupt: " + e.getMessage(),
                         e));
                 return;
             }
@@ -185,10 +192,10 @@ final class DescriptorNodes {
             if (code == Code.OK) {
                 callback.done(new Outcome(true, new Stored(descriptor, version)));
             } else if (code == Code.BADVERSION || code == Code.NODEEXISTS || code == Code.NONODE) {
-                // Also the answer to a write that was sent twice, if the first was applied and its answer was lost.
+                // A retried write also gets these codes if the first attempt was applied but its response was lost.
                 resolve(code);
             } else if (isTransient(code)) {
-                LOG.info("Answer to a write of the descriptor of log {} was lost: {}", partition, code);
+                LOG.info("No response received for descriptor write of log {}: {}", partition, code);
                 later(startNanos, () -> resolve(code), () -> callback.failed(unavailable(partition, "writing", code)));
             } else {
                 callback.failed(unavailable(partition, "writing", code));

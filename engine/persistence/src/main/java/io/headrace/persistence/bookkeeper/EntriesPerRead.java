@@ -2,23 +2,27 @@
 package io.headrace.persistence.bookkeeper;
 
 /**
- * Decides how many entries to read from a ledger to get a given number of bytes. It goes by the ledger's average entry
- * size, but starts small and asks for at most twice as many entries as fitted the last time, because large entries may
- * stand together in a ledger of small ones.
+ * Estimates how many ledger entries to read for a given byte limit, based on the average entry size. The estimate
+ * starts small and is capped at twice the number of entries that fit previously, because large entries may be clustered
+ * in a ledger of mostly small ones.
  */
 final class EntriesPerRead {
     private static final int MAX = 512;
 
     private long useful = 1;
 
-    /** @param averageBytes size of the ledger's entries */
+    /**
+     * Returns the number of entries to request next.
+     *
+     * @param averageBytes the ledger's average entry size
+     */
     long next(long averageBytes, int maxBytes) {
         return Math.max(1, Math.min(Math.min(MAX, 2 * useful), maxBytes / Math.max(1, averageBytes)));
     }
 
-    /** Records that {@code count} of {@code read} entries fitted into the bytes that were wanted. */
+    /** Records that {@code count} of {@code read} entries fit within the byte limit. */
     void used(long count, long read) {
-        // If all fitted, there may have been room for more.
+        // If all entries fit, the limit may not have been reached, so do not lower the estimate.
         useful = count < read ? count : Math.max(useful, count);
     }
 }

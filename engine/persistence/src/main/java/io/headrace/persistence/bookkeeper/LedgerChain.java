@@ -6,14 +6,14 @@ import java.util.TreeMap;
 import org.apache.bookkeeper.client.LedgerHandle;
 import org.jspecify.annotations.Nullable;
 
-/** The readable ledgers of a log, by their first frame. Confined to the owner's loop. */
+/** The readable ledgers of a log, indexed by first frame number. Confined to the owner's event loop. */
 final class LedgerChain {
     private final TreeMap<Long, LedgerHandle> byFirstFrame = new TreeMap<>();
 
     /**
-     * A run of frames in one ledger.
+     * A range of frames in one ledger.
      *
-     * @param end number after the last frame, {@link Long#MAX_VALUE} in the newest ledger
+     * @param end the exclusive end frame number, or {@link Long#MAX_VALUE} for the newest ledger
      */
     record Part(LedgerHandle handle, long firstFrame, long end) {}
 
@@ -21,7 +21,7 @@ final class LedgerChain {
         byFirstFrame.put(firstFrame, handle);
     }
 
-    /** Replaces the handle by which a ledger is read, unless the ledger has been removed. */
+    /** Replaces a ledger's read handle, unless the ledger has been removed. */
     void replace(long firstFrame, LedgerHandle handle) {
         byFirstFrame.replace(firstFrame, handle);
     }
@@ -30,7 +30,7 @@ final class LedgerChain {
         return byFirstFrame.firstKey();
     }
 
-    /** The ledger that holds {@code frame}, or null if it lies before the chain. */
+    /** Returns the ledger that contains {@code frame}, or null if the frame precedes the chain. */
     @Nullable
     Part find(long frame) {
         Map.Entry<Long, LedgerHandle> entry = byFirstFrame.floorEntry(frame);
@@ -41,7 +41,7 @@ final class LedgerChain {
         return new Part(entry.getValue(), entry.getKey(), next == null ? Long.MAX_VALUE : next);
     }
 
-    /** Removes the ledgers that hold only frames below {@code frame}; never the newest. */
+    /** Removes the ledgers that contain only frames below {@code frame}. The newest ledger is always retained. */
     void removeBelow(long frame) {
         while (byFirstFrame.size() > 1) {
             long first = byFirstFrame.firstKey();

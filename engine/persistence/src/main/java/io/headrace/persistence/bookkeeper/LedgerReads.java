@@ -13,8 +13,8 @@ import org.apache.bookkeeper.client.api.LedgerEntries;
 import org.apache.bookkeeper.client.api.LedgerEntry;
 
 /**
- * Reads frames of a log in batches. BookKeeper is asked for a number of entries, not of bytes ({@link EntriesPerRead});
- * frames beyond the bytes asked for are released.
+ * Reads log frames in batches. BookKeeper reads are sized in entries rather than bytes (see {@link EntriesPerRead}), so
+ * frames that exceed the byte limit are discarded.
  */
 final class LedgerReads {
     private final LogContext context;
@@ -31,14 +31,16 @@ final class LedgerReads {
     }
 
     /**
-     * @param end number after the newest durable frame
-     * @param first number of the oldest frame that can be read
+     * Reads a batch of frames starting at {@code frame}.
+     *
+     * @param end the last durable frame number plus one
+     * @param first the oldest readable frame number
      */
     void read(long frame, long end, long first, int maxBytes, Callback<List<ByteBuf>> callback) {
         LedgerChain.Part part = chain.find(frame);
         if (part == null || frame < first || frame >= end) {
             loop.execute(() -> callback.failed(new IllegalArgumentException("frame " + frame + " of log "
-                    + context.partition() + " cannot be read: it has frames " + first + " to " + (end - 1))));
+                    + context.partition() + " is out of range: available frames are " + first + " to " + (end - 1))));
             return;
         }
         LedgerHandle handle = part.handle();
@@ -66,7 +68,7 @@ final class LedgerReads {
             List<ByteBuf> frames = new ArrayList<>();
             long bytes = 0;
             for (LedgerEntry entry : entries) {
-                // LedgerEntry.getLength() is not the entry's length but that of the ledger up to there.
+                // LedgerEntry.getLength() returns the cumulative ledger length, not the entry length.
                 ByteBuf frame = entry.getEntryBuffer();
                 bytes += frame.readableBytes();
                 if (!frames.isEmpty() && bytes > maxBytes) {
@@ -79,9 +81,8 @@ final class LedgerReads {
     }
 
     /**
-     * Opens the ledger again after a failed read, so that the next read finds what has been copied from a lost bookie
-     * to another one: a handle knows only the bookies of the time when it was opened. The newest ledger is left alone,
-     * because opening it would end it.
+     * Reopens the ledger after a failed read, so that the next read finds re-replicated entries: a handle uses only the
+     * bookies listed when it was opened. The newest ledger is skipped, because recovering it would close it.
      */
     private void reopen(LedgerChain.Part part, Runnable then) {
         if (part.end() == Long.MAX_VALUE) {
@@ -100,7 +101,10 @@ final class LedgerReads {
                                 cause -> then.run()));
     }
 
-    /** A frame that is missing is damage, unless a newer owner has truncated the log: ask the descriptor. */
+    /**
+     * Handles a read failure. A missing frame indicates corruption unless a newer owner has truncated the log, so the
+     * descriptor's epoch is checked first.
+     */
     private void failed(long frame, Throwable cause, Callback<List<ByteBuf>> callback) {
         LogException failure = Ledgers.failure(
                 "reading frame " + frame + " of log " + context.partition(), BKException.getExceptionCode(cause));
@@ -120,6 +124,7 @@ final class LedgerReads {
     private LogException replaced(long frame) {
         return new LogException(
                 LogException.Kind.FENCED,
-                "frame " + frame + " of log " + context.partition() + " is gone, and the log has a newer owner");
+                "frame " + frame + " of log " + context.partition()
+                        + " no longer exists and the log has a newer owner");
     }
 }

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates, recovers and deletes ledgers. Requests are handed to a background thread, because the client may look up
- * bookies before it returns; answers arrive on the loop given.
+ * Creates, recovers and deletes ledgers. Requests are submitted from a background thread, because the client may block
+ * on a bookie lookup. Callbacks run on the given event loop.
  */
 final class Ledgers {
     private static final Logger LOG = LoggerFactory.getLogger(Ledgers.class);
@@ -41,9 +41,10 @@ final class Ledgers {
     }
 
     /**
-     * Writes an entry to a ledger of its own and deletes that ledger. Blocks, for some seconds if bookies do not answer.
+     * Writes an entry to a temporary ledger and deletes the ledger. May block for several seconds if bookies are
+     * unresponsive.
      *
-     * @throws LogException if the entry was not stored
+     * @throws LogException if the write fails
      */
     void tryWriting() throws InterruptedException {
         try {
@@ -60,7 +61,8 @@ final class Ledgers {
             } finally {
                 client.asyncDeleteLedger(
                         ledger.getId(),
-                        (rc, context) -> LOG.debug("deleting trial ledger {}: {}", ledger.getId(), rc),
+                        (rc, context) ->
+                                LOG.debug("Deletion of probe ledger {} completed with code {}", ledger.getId(), rc),
                         null);
             }
         } catch (BKException e) {
@@ -68,7 +70,7 @@ final class Ledgers {
         }
     }
 
-    /** Creates a ledger for the log of a partition. Its metadata tells operators what it is for. */
+    /** Creates a ledger for a partition log, with custom metadata that identifies its purpose to operators. */
     void create(String partition, Loop loop, Callback<LedgerHandle> created) {
         Map<String, byte[]> properties =
                 Map.of(APPLICATION, HEADRACE, PARTITION, utf8(partition), PURPOSE, utf8("log"));
@@ -87,23 +89,23 @@ final class Ledgers {
                         properties));
     }
 
-    /** Whether a ledger belongs to the log of a partition, and not to another program that uses the same bookies. */
+    /** Returns whether a ledger belongs to a partition log rather than to another application sharing the bookies. */
     static boolean isOfLog(LedgerMetadata ledger) {
         Map<String, byte[]> properties = ledger.getCustomMetadata();
         return Arrays.equals(properties.get(APPLICATION), HEADRACE)
                 && Arrays.equals(properties.get(PURPOSE), utf8("log"));
     }
 
-    /** The partition of a ledger for which {@link #isOfLog} holds. */
+    /** Returns the partition that a ledger belongs to. The ledger must satisfy {@link #isOfLog}. */
     static String partitionOf(LedgerMetadata ledger) {
         return new String(ledger.getCustomMetadata().getOrDefault(PARTITION, new byte[0]), StandardCharsets.UTF_8);
     }
 
     /**
-     * Opens a ledger for reading. If it is not closed, its writer is fenced, what can be read of it is made durable, and
-     * it is closed after its last entry.
+     * Opens a ledger for reading. If the ledger is not closed, this fences its writer, makes all readable entries
+     * durable and closes it at its last entry.
      *
-     * @param recovered fails with CORRUPT if there is no such ledger
+     * @param recovered fails with CORRUPT if the ledger does not exist
      */
     void recover(long id, Loop loop, Callback<LedgerHandle> recovered) {
         run(
@@ -117,7 +119,7 @@ final class Ledgers {
                         null));
     }
 
-    /** Runs {@code action} on the loop if the metadata says that a ledger is closed; does nothing if it cannot be read. */
+    /** Runs {@code action} on the event loop if the ledger is closed. Does nothing if its metadata cannot be read. */
     void ifClosed(long id, Loop loop, Runnable action) {
         var unused = client.getLedgerManager().readLedgerMetadata(id).thenAccept(ledger -> {
             if (ledger.getValue().isClosed()) {
@@ -126,7 +128,7 @@ final class Ledgers {
         });
     }
 
-    /** Deletes a ledger; one that is gone already counts as deleted. */
+    /** Deletes a ledger. Also succeeds if the ledger does not exist. */
     void delete(long id, Loop loop, Callback<Done> deleted) {
         run(
                 loop,
@@ -144,7 +146,7 @@ final class Ledgers {
                         null));
     }
 
-    /** What a BookKeeper return code means to the owner of a log. */
+    /** Converts a BookKeeper return code to a {@link LogException}. */
     static LogException failure(String what, int rc) {
         LogException.Kind kind =
                 switch (rc) {
@@ -165,13 +167,13 @@ final class Ledgers {
                 try {
                     request.run();
                 } catch (RuntimeException | Error e) {
-                    loop.execute(() -> callback.failed(new LogException(
-                            LogException.Kind.UNAVAILABLE, "BookKeeper's client has failed: " + e, e)));
+                    loop.execute(() -> callback.failed(
+                            new LogException(LogException.Kind.UNAVAILABLE, "BookKeeper client failed: " + e, e)));
                 }
             });
         } catch (RejectedExecutionException e) {
-            loop.execute(() -> callback.failed(
-                    new LogException(LogException.Kind.UNAVAILABLE, "the log store has been closed", e)));
+            loop.execute(
+                    () -> callback.failed(new LogException(LogException.Kind.UNAVAILABLE, "log store is closed", e)));
         }
     }
 

@@ -6,10 +6,10 @@ import java.util.Set;
 import java.util.concurrent.Phaser;
 
 /**
- * The parts of the store that one log uses.
+ * The store resources used by one log.
  *
- * @param open logs that the store watches for appends that take too long
- * @param ending has a party for each ledger that is being closed
+ * @param open the logs that the store monitors for append timeouts
+ * @param ending tracks pending ledger closes, with one party per ledger
  */
 record LogContext(
         String partition,

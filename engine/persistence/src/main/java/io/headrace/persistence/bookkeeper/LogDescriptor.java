@@ -11,24 +11,26 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * The durable metadata of a log: the content of its ZooKeeper node.
+ * The persistent metadata of a log, stored in its znode.
  *
- * <p>Durable format, version 3, big-endian. Version 2 has the same layout. The new number keeps nodes of 0.1.0, which cannot read
- * checksummed chunks, from opening a partition that a later version has owned.
+ * <p>The storage format is version 3, big-endian. Version 2 has the same layout; the version was incremented to prevent
+ * 0.1.0 nodes, which cannot read checksummed chunks, from opening a partition that a later release has owned.
  *
  * <pre>
  * i32 magic "HRLD" | u8 version
- * i64 epoch | 16 bytes attempt id | i64 truncation
- * u8 number of checkpoints, newest first, each: i64 frame | u16 length | location in UTF-8
- * i32 number of ledgers, each: i64 ledger id | i64 first frame
- * i32 CRC32C of all before
+ * i64 epoch | 16 bytes attempt ID | i64 truncation
+ * u8 checkpoint count; per checkpoint, newest first: i64 frame | u16 length | location in UTF-8
+ * i32 ledger count; per ledger: i64 ledger ID | i64 first frame
+ * i32 CRC32C of all preceding bytes
  * </pre>
  *
- * @param epoch epoch of the present owner
- * @param attempt drawn anew for each write, so that its writer can tell after a lost answer whether the write was applied
- * @param truncation frames below this one may be gone; at least 1
- * @param checkpoints where recovery can start, newest first; empty if it starts at the beginning of the log
- * @param ledgers the chain, oldest first
+ * @param epoch the current owner's epoch
+ * @param attempt a random ID generated for each write, used to determine after a lost response whether the write was
+ *     applied
+ * @param truncation the frame number below which frames may have been deleted; at least 1
+ * @param checkpoints the checkpoints available for recovery, newest first; if empty, recovery starts at the beginning
+ *     of the log
+ * @param ledgers the ledger chain, oldest first
  */
 record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint> checkpoints, List<LedgerRef> ledgers) {
     private static final int MAGIC = 0x48524C44;
@@ -38,10 +40,10 @@ record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint>
     private static final int CHECKPOINT_BYTES = 8 + 2;
     private static final int LEDGER_BYTES = 16;
 
-    /** Number of ledgers after which new ones become larger. */
+    /** The rollover size increases each time the chain grows by this many ledgers. */
     private static final int LEDGERS_PER_SIZE = 1_000;
 
-    /** A ledger of the chain: its entry {@code n} is frame {@code firstFrame + n}. */
+    /** A ledger in the chain. Entry {@code n} holds frame {@code firstFrame + n}. */
     record LedgerRef(long id, long firstFrame) {}
 
     LogDescriptor {
@@ -49,7 +51,7 @@ record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint>
         ledgers = List.copyOf(ledgers);
     }
 
-    /** The descriptor of a log that has never been opened. */
+    /** Returns the descriptor of a log that has never been opened. */
     static LogDescriptor empty() {
         return new LogDescriptor(0, new UUID(0, 0), 1, List.of(), List.of());
     }
@@ -74,17 +76,20 @@ record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint>
         return new LogDescriptor(epoch, attempt, truncation, checkpoints, newLedgers);
     }
 
-    /** Whether all frames of ledger {@code index} lie below the truncation point. Never true of the newest ledger. */
+    /**
+     * Returns whether all frames in the ledger at {@code index} are below the truncation point. Always false for the
+     * newest ledger.
+     */
     boolean isTruncated(int index) {
         return index + 1 < ledgers.size() && ledgers.get(index + 1).firstFrame() <= truncation;
     }
 
     /**
-     * Size at which a log moves on to its next ledger, in bytes. Ledgers grow with their number, because a ZooKeeper node
-     * holds a mebibyte: that is enough for 130 TiB in ledgers that begin with 64 MiB.
+     * Returns the ledger rollover size in bytes. The size grows with the chain length because a znode is limited to 1
+     * MiB. With an initial size of 64 MiB, a log can hold 130 TiB.
      *
-     * @param ledgers length of the chain
-     * @param firstBytes the size for a short chain
+     * @param ledgers the chain length
+     * @param firstBytes the initial rollover size
      */
     static long rollBytes(int ledgers, long firstBytes) {
         return firstBytes * (1 + ledgers / LEDGERS_PER_SIZE);
@@ -114,20 +119,24 @@ record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint>
         return checkpoint.location().getBytes(StandardCharsets.UTF_8);
     }
 
-    /** @throws IllegalArgumentException if {@code bytes} are not an intact descriptor of a version known here */
+    /**
+     * Deserializes a descriptor.
+     *
+     * @throws IllegalArgumentException if the data is corrupt or has an unsupported version
+     */
     static LogDescriptor decode(byte[] bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         try {
             if (in.getInt() != MAGIC) {
-                throw new IllegalArgumentException("it does not start with a descriptor's magic number");
+                throw new IllegalArgumentException("invalid magic number");
             }
             int version = in.get();
             if (version < OLDEST_VERSION || version > VERSION) {
                 throw new IllegalArgumentException(
-                        "its format version is " + version + ", this program knows " + VERSION);
+                        "unsupported format version " + version + ", expected " + OLDEST_VERSION + " to " + VERSION);
             }
             if (in.getInt(bytes.length - 4) != checksum(bytes, bytes.length - 4)) {
-                throw new IllegalArgumentException("its checksum does not match");
+                throw new IllegalArgumentException("checksum mismatch");
             }
             long epoch = in.getLong();
             UUID attempt = new UUID(in.getLong(), in.getLong());
@@ -138,7 +147,7 @@ record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint>
             }
             int count = in.getInt();
             if (count < 0 || count > in.remaining() / LEDGER_BYTES) {
-                throw new IllegalArgumentException("it claims to name " + count + " ledgers");
+                throw new IllegalArgumentException("invalid ledger count " + count);
             }
             List<LedgerRef> ledgers = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
@@ -146,7 +155,7 @@ record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint>
             }
             return new LogDescriptor(epoch, attempt, truncation, checkpoints, ledgers);
         } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
-            throw new IllegalArgumentException("it is too short", e);
+            throw new IllegalArgumentException("unexpected end of data", e);
         }
     }
 

@@ -16,17 +16,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes over a log, step by step on the loop of its new owner:
+ * Acquires ownership of a log. The steps run on the new owner's event loop:
  *
  * <ol>
- *   <li>raise the epoch by compare-and-set: the former owner can change the descriptor no more, so the chain is fixed;
- *   <li>recover every ledger of the chain, oldest first: this fences the former owner and decides where each ledger ends;
- *   <li>check that the chain has no gap, and find the next frame;
- *   <li>create a fresh ledger and put it in the descriptor, in place of empty ones, before its first use.
+ *   <li>Increment the epoch by compare-and-set. The previous owner can then no longer update the descriptor, so the
+ *       chain is fixed.
+ *   <li>Recover each ledger in the chain, oldest first. This fences the previous owner and determines each ledger's
+ *       last entry.
+ *   <li>Verify that the chain has no gaps, and determine the next frame number.
+ *   <li>Create a new ledger and add it to the descriptor before first use, replacing any empty ledgers.
  * </ol>
  *
- * <p>A crash after any step leaves a log that can be opened. What it may leave behind is an empty ledger that no
- * descriptor names.
+ * <p>The log can still be opened after a crash at any step. At worst, an empty, unreferenced ledger is leaked.
  */
 final class LogOpening {
     private static final Logger LOG = LoggerFactory.getLogger(LogOpening.class);
@@ -37,7 +38,7 @@ final class LogOpening {
     private final BooleanSupplier wanted;
     private final Callback<PartitionLog> opened;
 
-    /** Ledgers below the truncation point whose deletion has not succeeded yet. */
+    /** Ledgers below the truncation point that could not be deleted yet. */
     private final List<LedgerRef> undeleted = new ArrayList<>();
 
     private final List<LedgerRef> survivors = new ArrayList<>();
@@ -64,7 +65,7 @@ final class LogOpening {
     private void raiseEpoch(DescriptorNodes.Stored stored) {
         if (!wanted.getAsBoolean()) {
             failed(new LogException(
-                    LogException.Kind.UNAVAILABLE, "log " + context.partition() + " is not wanted any more"));
+                    LogException.Kind.UNAVAILABLE, "opening log " + context.partition() + " was cancelled"));
             return;
         }
         LogDescriptor raised =
@@ -81,12 +82,12 @@ final class LogOpening {
 
     private void epochRaised(long epoch, DescriptorNodes.Outcome outcome) {
         if (!outcome.applied()) {
-            // A change by the former owner is no contention: it may be deleting many ledgers, one after the other.
+            // Updates by the previous owner do not count as contention: it may be deleting many ledgers in sequence.
             contention += outcome.stored().descriptor().epoch() < epoch ? 0 : 1;
             if (contention >= MAX_CONTENTION) {
                 failed(new LogException(
                         LogException.Kind.UNAVAILABLE,
-                        "log " + context.partition() + " is being opened by others at the same time"));
+                        "log " + context.partition() + " is being opened concurrently by other nodes"));
             } else {
                 raiseEpoch(outcome.stored());
             }
@@ -95,7 +96,7 @@ final class LogOpening {
         recover(new OwnedDescriptor(context.nodes(), context.partition(), loop, outcome.stored()), 0);
     }
 
-    /** Deals with ledger {@code index} of the chain, then with those after it. */
+    /** Processes the ledgers in the chain, starting at {@code index}. */
     private void recover(OwnedDescriptor owned, int index) {
         LogDescriptor descriptor = owned.current();
         if (index == descriptor.ledgers().size()) {
@@ -127,7 +128,8 @@ final class LogOpening {
         }
         long frames = handle.getLastAddConfirmed() + 1;
         if (frames == 0) {
-            // The former owner names a ledger before it uses it, so an empty one says nothing about the one before.
+            // Ledgers are added to the descriptor before use, so an empty ledger does not prove that its predecessor is
+            // complete.
             empty.add(ledger);
         } else if (ledger.firstFrame() != nextFrame) {
             failed(gap(nextFrame, ledger));
@@ -140,11 +142,14 @@ final class LogOpening {
         recover(owned, index + 1);
     }
 
-    /** A ledger is used only when all frames of the one before were acknowledged, so the missing ones were durable. */
+    /**
+     * Creates the exception for a gap in the chain. A ledger is written only after all frames in its predecessor are
+     * acknowledged, so the missing frames had been durable.
+     */
     private LogException gap(long expected, LedgerRef ledger) {
         return new LogException(
                 LogException.Kind.CORRUPT,
-                "log " + context.partition() + " lacks frames from " + expected + ": ledger " + ledger.id()
+                "log " + context.partition() + " has a gap at frame " + expected + ": ledger " + ledger.id()
                         + " starts at frame " + ledger.firstFrame());
     }
 
@@ -161,7 +166,7 @@ final class LogOpening {
         ledgers.addAll(survivors);
         ledgers.add(new LedgerRef(fresh.getId(), nextFrame));
         owned.change(descriptor -> descriptor.withLedgers(ledgers), Callback.of(done -> finish(owned, fresh), cause -> {
-            // Unknown outcomes included: the ledger may be named, so it must not be deleted.
+            // If the outcome is unknown, the descriptor may reference the ledger, so it must not be deleted.
             fresh.asyncClose((rc, handle, ctx) -> {}, null);
             failed(cause);
         }));
@@ -184,7 +189,8 @@ final class LogOpening {
 
     private static Callback<Done> ignoringFailure(LedgerRef ledger) {
         return Callback.of(
-                done -> {}, cause -> LOG.warn("Empty ledger {} could not be deleted and is left", ledger.id(), cause));
+                done -> {},
+                cause -> LOG.warn("Failed to delete empty ledger {}, leaving it in place", ledger.id(), cause));
     }
 
     private void failedElsewhere(Throwable cause) {

@@ -6,24 +6,25 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Settings of a {@link BookKeeperLogStore}. All owners of a cluster's logs should use the same.
+ * Settings for a {@link BookKeeperLogStore}. All nodes in a cluster should use the same values.
  *
- * @param zooKeeper servers of the ZooKeeper ensemble, as {@code host:port,host:port}; BookKeeper's metadata is expected
- *     there under {@code /ledgers}
- * @param ensembleSize bookies over which a ledger is spread
- * @param writeQuorum bookies that get each frame; at most {@code ensembleSize}
- * @param ackQuorum bookies that must have synced a frame before it counts as durable; at least {@code writeQuorum} - 1
- * @param rollBytes size at which a log moves on to its next ledger, in bytes: the unit in which truncation frees storage;
- *     it grows when a log has thousands of ledgers
- * @param maxPendingBytes most bytes of unacknowledged frames of one log; beyond that the log fails
- * @param appendMillis an append that takes longer fails its log
- * @param metadataMillis how long a read or change of a descriptor is tried before it fails
- * @param sessionMillis ZooKeeper session timeout; if a ZooKeeper server is silent for two thirds of it, the client
- *     turns to another one
- * @param bookieRacks rack of each bookie by its host, as {@code rack} or {@code region/rack}; bookies that are not
- *     listed share a rack of their own. Each frame goes to bookies of different racks where that is possible
- * @param certificate of this process, if bookies ask for one; ZooKeeper gets the one of
- *     {@link ProcessCertificate#useWithZooKeeper}
+ * @param zooKeeper the ZooKeeper connect string, as {@code host:port,host:port}; BookKeeper's metadata must be under
+ *     {@code /ledgers}
+ * @param ensembleSize the number of bookies that a ledger is striped across
+ * @param writeQuorum the number of bookies that each frame is written to; at most {@code ensembleSize}
+ * @param ackQuorum the number of bookies that must sync a frame before it is considered durable; at least
+ *     {@code writeQuorum} - 1
+ * @param rollBytes the ledger rollover size in bytes, and thus the granularity at which truncation frees space;
+ *     increased automatically once a log has thousands of ledgers
+ * @param maxPendingBytes the maximum unacknowledged bytes per log; exceeding it fails the log
+ * @param appendMillis the append timeout; exceeding it fails the log
+ * @param metadataMillis the timeout for reading or updating a descriptor, including retries
+ * @param sessionMillis the ZooKeeper session timeout; the client switches servers after two thirds of it without a
+ *     response
+ * @param bookieRacks maps each bookie host to {@code rack} or {@code region/rack}; unlisted bookies share a default
+ *     rack. Frames are replicated across racks where possible
+ * @param certificate this process's certificate, if the bookies require one; ZooKeeper TLS is configured separately
+ *     with {@link ProcessCertificate#useWithZooKeeper}
  */
 public record LogOptions(
         String zooKeeper,
@@ -42,18 +43,21 @@ public record LogOptions(
     public LogOptions {
         bookieRacks = Map.copyOf(bookieRacks);
         if (ackQuorum < 1 || ackQuorum < writeQuorum - 1 || writeQuorum < ackQuorum || ensembleSize < writeQuorum) {
-            throw new IllegalArgumentException("need ensembleSize >= writeQuorum >= ackQuorum >= writeQuorum - 1 and"
-                    + " ackQuorum >= 1, but they are " + ensembleSize + ", " + writeQuorum + " and " + ackQuorum);
+            throw new IllegalArgumentException(
+                    "quorums must satisfy ensembleSize >= writeQuorum >= ackQuorum >= writeQuorum - 1 and"
+                            + " ackQuorum >= 1, got " + ensembleSize + ", " + writeQuorum + " and " + ackQuorum);
         }
         if (rollBytes < 1 || maxPendingBytes < 2 * MIB) {
-            throw new IllegalArgumentException("rollBytes must be positive and maxPendingBytes at least 2 MiB");
+            throw new IllegalArgumentException("rollBytes must be positive and maxPendingBytes at least 2 MiB, got "
+                    + rollBytes + " and " + maxPendingBytes);
         }
         if (appendMillis < 1 || metadataMillis < 1 || sessionMillis < 1) {
-            throw new IllegalArgumentException("times must be positive");
+            throw new IllegalArgumentException("appendMillis, metadataMillis and sessionMillis must be positive, got "
+                    + appendMillis + ", " + metadataMillis + " and " + sessionMillis);
         }
     }
 
-    /** One bookie, ledgers of 64 MiB, 15 seconds for an append. */
+    /** Returns the default options: one bookie, 64 MiB ledgers and a 15-second append timeout. */
     public static LogOptions of(String zooKeeper) {
         return new LogOptions(
                 zooKeeper, 1, 1, 1, 64 * MIB, 64 * MIB, 15_000, 15_000, 30_000, Map.of(), Optional.empty());

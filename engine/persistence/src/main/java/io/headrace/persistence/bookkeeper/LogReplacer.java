@@ -9,16 +9,19 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.data.Stat;
 
-/** Replaces the logs of partitions that have no owner, for disaster recovery. Methods block, and throw {@link LogException} UNAVAILABLE if ZooKeeper fails. */
+/**
+ * Replaces the logs of unowned partitions during disaster recovery. All methods block, and throw a {@link LogException}
+ * of kind UNAVAILABLE if a ZooKeeper request fails.
+ */
 public final class LogReplacer {
     private final ZooKeeperSession session;
 
-    /** Uses the ZooKeeper session of a connected store. */
+    /** Creates a replacer that uses the ZooKeeper session of a connected store. */
     public LogReplacer(BookKeeperLogStore logs) {
         this.session = logs.session();
     }
 
-    /** Whether ZooKeeper has an intact descriptor that names ledgers of the partition. */
+    /** Returns whether the partition has a valid descriptor that references at least one ledger. */
     public boolean hasLedgers(String partition) throws InterruptedException {
         try {
             return !LogDescriptor.decode(session.client().getData(DescriptorNodes.path(partition), false, null))
@@ -32,9 +35,10 @@ public final class LogReplacer {
     }
 
     /**
-     * Gives the partition an empty log that continues after a checkpoint. The previous ledgers are not deleted.
+     * Replaces the partition's log with an empty one that starts after the given checkpoint. The previous ledgers are
+     * not deleted.
      *
-     * @param epoch higher than that of any previous owner
+     * @param epoch the new epoch, which must be higher than that of any previous owner
      */
     public void replace(String partition, long epoch, Checkpoint checkpoint) throws InterruptedException {
         byte[] descriptor = new LogDescriptor(

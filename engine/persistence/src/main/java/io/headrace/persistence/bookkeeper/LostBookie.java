@@ -13,7 +13,7 @@ import org.apache.zookeeper.KeeperException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Re-replicates the ledgers of a lost bookie at once, without waiting for AutoRecovery. Blocks. */
+/** Re-replicates the ledgers of a lost bookie immediately, without waiting for AutoRecovery. All methods block. */
 public final class LostBookie {
     private static final Logger LOG = LoggerFactory.getLogger(LostBookie.class);
 
@@ -23,18 +23,19 @@ public final class LostBookie {
     private LostBookie() {}
 
     /**
-     * Declares a bookie lost, and copies its ledgers from the other replicas. An open ledger is closed first, after which its
-     * partition reopens with a new one.
+     * Declares a bookie lost and re-replicates its ledgers from the remaining replicas. Open ledgers are closed first,
+     * which causes their partitions to reopen with a new ledger.
      *
-     * @param bookie its name
-     * @param options where the cluster's bookies are, and in which racks; without racks, those of the nodes are used
-     * @return how many ledgers still lack a copy
+     * @param bookie the bookie ID
+     * @param options the cluster's connection and rack settings; if no racks are set, the mapping published by the
+     *     nodes is used
+     * @return the number of ledgers that are still under-replicated
      * @throws LogException UNAVAILABLE if the bookie's ledgers cannot be looked up
      */
     public static int recover(String bookie, LogOptions options) throws InterruptedException {
         Set<BookieId> lost = Set.of(BookieId.parse(bookie));
         try (BookKeeperMetadata metadata = BookKeeperMetadata.connect(options)) {
-            // It may have returned while the ledgers of another bookie were copied.
+            // The bookie may have rejoined while another bookie's ledgers were being re-replicated.
             if (metadata.runningBookies().contains(bookie)) {
                 return 0;
             }
@@ -42,7 +43,7 @@ public final class LostBookie {
             awaitConfirmations(metadata);
             ClientConfiguration conf = BookKeeperLogStore.configuration(
                     options.bookieRacks().isEmpty() ? options.withRacks(BookieRacks.published(metadata)) : options);
-            // Otherwise many reads would ask the lost bookie first.
+            // Without reordering, many reads would try the lost bookie first.
             conf.setReorderReadSequenceEnabled(true);
             BookKeeperAdmin admin = new BookKeeperAdmin(conf);
             try {
@@ -56,12 +57,12 @@ public final class LostBookie {
         } catch (IOException | BKException | KeeperException e) {
             throw new LogException(
                     LogException.Kind.UNAVAILABLE,
-                    "the ledgers of " + bookie + " cannot be looked up: " + e.getMessage() + ": try again",
+                    "failed to look up the ledgers of " + bookie + ": " + e.getMessage() + "; try again",
                     e);
         }
     }
 
-    /** Gives restarted bookies time to notice that they need not wait for the lost one. */
+    /** Gives restarted bookies time to detect that they no longer need to wait for the lost bookie. */
     private static void awaitConfirmations(BookKeeperMetadata metadata)
             throws IOException, KeeperException, InterruptedException {
         long start = System.nanoTime();
@@ -82,7 +83,7 @@ public final class LostBookie {
         } catch (BKException.BKNoSuchLedgerExistsOnMetadataServerException e) {
             LOG.debug("Ledger {} has been deleted", ledger, e);
         } catch (BKException e) {
-            LOG.warn("Ledger {} was not copied: {}", ledger, e.getMessage());
+            LOG.warn("Failed to re-replicate ledger {}: {}", ledger, e.getMessage());
         }
     }
 }

@@ -8,15 +8,15 @@ import org.apache.bookkeeper.client.LedgerHandle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ledger that takes a log's appends. The loop appends; the BookKeeper client acknowledges in order on a thread of
- * its own, which only advances a counter and signals progress.
+ * The ledger that a log currently appends to. Appends are issued on the event loop. The BookKeeper client acknowledges
+ * them in order on its callback thread, which only increments a counter and signals progress.
  */
 final class OpenLedger implements AddCallback {
     private final LedgerHandle handle;
     private final long firstFrame;
     private final Runnable onProgress;
 
-    /** Written by the client's thread only. */
+    /** Written only by the client's callback thread. */
     private volatile long acknowledged;
 
     private volatile int failure = BKException.Code.OK;
@@ -24,7 +24,7 @@ final class OpenLedger implements AddCallback {
     private long appended;
     private long bytes;
 
-    /** @param onProgress called from any thread when {@link #acknowledged} or {@link #failure} has changed */
+    /** @param onProgress called on any thread when {@link #acknowledged} or {@link #failure} changes */
     OpenLedger(LedgerHandle handle, long firstFrame, Runnable onProgress) {
         this.handle = handle;
         this.firstFrame = firstFrame;
@@ -39,12 +39,12 @@ final class OpenLedger implements AddCallback {
         return firstFrame;
     }
 
-    /** Bytes appended so far. */
+    /** Returns the number of bytes appended so far. */
     long bytes() {
         return bytes;
     }
 
-    /** All frames below this one are durable. */
+    /** Returns the frame number below which all frames are durable. */
     long durableEnd() {
         return firstFrame + acknowledged;
     }
@@ -53,12 +53,12 @@ final class OpenLedger implements AddCallback {
         return acknowledged == appended;
     }
 
-    /** BookKeeper's code of the first append that failed, or OK. */
+    /** Returns the BookKeeper return code of the first failed append, or OK. */
     int failure() {
         return failure;
     }
 
-    /** Appends the next frame; takes over the buffer. */
+    /** Appends the next frame and takes ownership of the buffer. */
     void append(ByteBuf frame) {
         appended++;
         bytes += frame.readableBytes();
@@ -66,7 +66,7 @@ final class OpenLedger implements AddCallback {
     }
 
     @Override
-    @SuppressWarnings("NonAtomicVolatileUpdate") // one writer: the client runs a ledger's callbacks on one thread
+    @SuppressWarnings("NonAtomicVolatileUpdate") // single writer: a ledger's callbacks run on one thread
     public void addComplete(int rc, @Nullable LedgerHandle ledger, long entryId, @Nullable Object context) {
         if (rc == BKException.Code.OK && entryId == acknowledged && failure == BKException.Code.OK) {
             acknowledged++;

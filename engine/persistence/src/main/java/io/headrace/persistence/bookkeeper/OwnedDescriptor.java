@@ -10,9 +10,9 @@ import java.util.UUID;
 import java.util.function.UnaryOperator;
 
 /**
- * Changes the descriptor of a log for its owner, one change after the other. An epoch belongs to one owner only: an
- * owner that finds another epoch in the node has been replaced, and one that finds its own may build on what it finds.
- * Confined to the owner's loop.
+ * Applies an owner's updates to the log descriptor sequentially. Each epoch has exactly one owner, so a different epoch
+ * in the znode means that this owner has been fenced; otherwise the stored descriptor is a valid base for the next
+ * update. Confined to the owner's event loop.
  */
 final class OwnedDescriptor {
     private final DescriptorNodes nodes;
@@ -26,7 +26,7 @@ final class OwnedDescriptor {
 
     private record Change(UnaryOperator<LogDescriptor> edit, Callback<Done> callback) {}
 
-    /** @param stored what the node holds, written by this owner */
+    /** @param stored the current znode content, as written by this owner */
     OwnedDescriptor(DescriptorNodes nodes, String partition, Loop loop, DescriptorNodes.Stored stored) {
         this.nodes = nodes;
         this.partition = partition;
@@ -35,16 +35,16 @@ final class OwnedDescriptor {
         this.epoch = stored.descriptor().epoch();
     }
 
-    /** The newest descriptor that is known to be stored. */
+    /** Returns the latest descriptor known to be stored. */
     LogDescriptor current() {
         return stored.descriptor();
     }
 
     /**
-     * Applies an edit durably, after those asked for before.
+     * Applies an edit durably, after all previously submitted edits.
      *
-     * @param edit called when its turn comes, perhaps more than once
-     * @param callback fails with FENCED if another owner has taken over, with UNAVAILABLE if the outcome is unknown
+     * @param edit invoked when the update reaches the head of the queue, possibly more than once
+     * @param callback fails with FENCED if the log has a new owner, or with UNAVAILABLE if the outcome is unknown
      */
     void change(UnaryOperator<LogDescriptor> edit, Callback<Done> callback) {
         assert loop.inLoop();
@@ -71,11 +71,12 @@ final class OwnedDescriptor {
         if (outcome.stored().descriptor().epoch() != epoch) {
             failed(new LogException(
                     LogException.Kind.FENCED,
-                    "log " + partition + " was taken over from epoch " + epoch + " by epoch "
+                    "log " + partition + " at epoch " + epoch + " was fenced by epoch "
                             + outcome.stored().descriptor().epoch()));
             return;
         }
-        // If it was not applied, an earlier write of ours, given up as doubtful, came in late: redo the edit on top.
+        // If the write was not applied, an earlier write with an unknown outcome took effect late. Reapply the edit on
+        // top of it.
         stored = outcome.stored();
         busy = false;
         if (outcome.applied()) {

@@ -5,9 +5,9 @@ import io.headrace.engine.log.Callback;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks how recently ZooKeeper has confirmed that a log has no newer owner. Bookies can forget the fence of a deleted
- * ledger, so after a long pause their acknowledgement alone does not prove ownership. The lease lasts one session timeout from
- * the start of a successful read of the descriptor. Confined to the owner's loop.
+ * Tracks when ZooKeeper last confirmed that a log has no newer owner. Bookies can lose the fenced state of a deleted
+ * ledger, so after a long pause an acknowledgement alone does not prove ownership. The lease lasts for one session
+ * timeout from the start of a successful descriptor read. Confined to the owner's event loop.
  */
 final class OwnershipLease {
     private static final int RENEWALS_PER_LEASE = 4;

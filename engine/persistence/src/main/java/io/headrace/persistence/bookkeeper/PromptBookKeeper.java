@@ -11,17 +11,17 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * BookKeeper's client, which repeats a request to ZooKeeper soon after a lost connection. Left to itself it waits for the timeout of a
- * session, and no setting changes that; meanwhile a ledger that needs another bookie acknowledges nothing, and a log is not opened.
- * See {@code findings/bookkeeper-metadata-retry.sh}.
+ * Creates BookKeeper clients that retry ZooKeeper requests promptly after a connection loss. The default backoff is a
+ * full session timeout and is not configurable. During that time, a ledger that needs an ensemble change cannot
+ * acknowledge appends, and logs cannot be opened. See {@code findings/bookkeeper-metadata-retry.sh}.
  */
 final class PromptBookKeeper {
     private static final long RETRY_MILLIS = 100;
 
     private PromptBookKeeper() {}
 
-    /** Blocks until connected. */
-    @SuppressWarnings("try") // the client's close() can be interrupted
+    /** Creates a client, blocking until it is connected. */
+    @SuppressWarnings("try") // BookKeeper.close() throws InterruptedException
     static BookKeeper connect(ClientConfiguration conf, String servers)
             throws IOException, InterruptedException, BKException, KeeperException {
         ZooKeeper zooKeeper = ZooKeeperClient.newBuilder()

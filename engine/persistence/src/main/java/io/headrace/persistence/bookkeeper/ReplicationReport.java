@@ -18,14 +18,14 @@ import org.apache.bookkeeper.net.BookieId;
 import org.apache.zookeeper.KeeperException;
 
 /**
- * The replication of the ledgers that partitions still need, according to ZooKeeper.
+ * The replication status of the ledgers that partitions still need, based on ZooKeeper metadata.
  *
- * @param writable ids of the running bookies that accept writes
- * @param readOnly ids of the other running bookies
- * @param missing ids of the bookies that hold needed ledgers but do not run
- * @param verifying ids of the running bookies that have not finished verifying their ledgers
- * @param underReplicated by partition, the ledgers that lack a replica
- * @param unrecoverable by partition, the ledgers for which no running bookie is known to have a complete replica
+ * @param writable IDs of the running bookies that accept writes
+ * @param readOnly IDs of the running bookies that are read-only
+ * @param missing IDs of the bookies that hold needed ledgers but are not running
+ * @param verifying IDs of the running bookies that have not finished verifying their ledgers
+ * @param underReplicated ledgers that are missing a replica, keyed by partition
+ * @param unrecoverable ledgers with no known complete replica on a running bookie, keyed by partition
  */
 public record ReplicationReport(
         Set<String> writable,
@@ -35,13 +35,13 @@ public record ReplicationReport(
         Map<String, List<Long>> underReplicated,
         Map<String, List<Long>> unrecoverable) {
 
-    /** Whether all needed ledgers have all their replicas, and these are verified. */
+    /** Returns whether all needed ledgers are fully replicated and verified. */
     public boolean isHealthy() {
         return underReplicated.isEmpty() && unrecoverable.isEmpty() && verifying.isEmpty();
     }
 
     /**
-     * Connects and reads the report. Blocks.
+     * Builds a report using a temporary connection. This method blocks.
      *
      * @throws LogException UNAVAILABLE if the metadata cannot be read
      */
@@ -51,12 +51,12 @@ public record ReplicationReport(
         } catch (IOException | BKException | KeeperException e) {
             throw new LogException(
                     LogException.Kind.UNAVAILABLE,
-                    "cannot read the metadata of the ledgers: " + e.getMessage() + ": try again",
+                    "failed to read ledger metadata: " + e.getMessage() + "; try again",
                     e);
         }
     }
 
-    /** Reads the report over an existing connection. Blocks. */
+    /** Builds a report using an existing connection. This method blocks. */
     public static ReplicationReport read(BookKeeperMetadata metadata)
             throws IOException, KeeperException, InterruptedException {
         Set<String> running = metadata.runningBookies();
@@ -88,7 +88,9 @@ public record ReplicationReport(
         return report;
     }
 
-    /** The ids of the ledgers that a log needs, oldest first; none if its descriptor cannot be read. */
+    /**
+     * Returns the IDs of the ledgers that a log needs, oldest first, or an empty list if its descriptor is unreadable.
+     */
     static List<Long> neededLedgers(BookKeeperMetadata metadata, String partition)
             throws KeeperException, InterruptedException {
         LogDescriptor descriptor;
@@ -96,7 +98,7 @@ public record ReplicationReport(
             descriptor = LogDescriptor.decode(
                     metadata.zooKeeper().getData(DescriptorNodes.ROOT + "/" + partition, false, null));
         } catch (IllegalArgumentException | KeeperException.NoNodeException e) {
-            // The partition's owner reports a descriptor that cannot be read.
+            // An unreadable descriptor is reported by the partition's owner.
             return List.of();
         }
         return IntStream.range(0, descriptor.ledgers().size())
@@ -105,7 +107,7 @@ public record ReplicationReport(
                 .toList();
     }
 
-    /** @param doubtful by running bookie, the ledgers that it failed to verify */
+    /** @param doubtful the ledgers that failed verification, keyed by running bookie */
     private void add(String partition, LedgerMetadata ledger, Map<String, Set<Long>> doubtful) {
         int quorum = ledger.getWriteQuorumSize();
         int fewest = quorum;

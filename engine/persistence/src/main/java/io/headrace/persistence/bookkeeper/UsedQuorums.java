@@ -14,20 +14,21 @@ import org.apache.bookkeeper.client.api.LedgerMetadata;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds out which quorums the logs of a cluster really use, whatever the settings say. */
+/** Detects the quorum sizes that a cluster's logs actually use, regardless of the configuration. */
 public final class UsedQuorums {
     private static final Logger LOG = LoggerFactory.getLogger(UsedQuorums.class);
 
-    /** How many of the newest ledgers to look at: other programs may use the same bookies. */
+    /** Maximum number of recent ledgers to inspect. Some may belong to other applications sharing the bookies. */
     private static final int LEDGERS = 1_000;
 
     private UsedQuorums() {}
 
     /**
-     * Looks up the newest ledger of any log. Asks ZooKeeper only, and blocks.
+     * Reads the quorum sizes from the newest ledger of any log. Queries only ZooKeeper. This method blocks.
      *
-     * @param options of a cluster that has, or has had, a node
-     * @return the same with the quorums of that ledger; empty if there is none, or it cannot be looked up
+     * @param options the options for a cluster in which at least one node has run
+     * @return a copy of the options with that ledger's quorum sizes, or empty if no such ledger exists or the lookup
+     *     fails
      */
     public static Optional<LogOptions> find(LogOptions options) throws InterruptedException {
         try {
@@ -40,7 +41,7 @@ public final class UsedQuorums {
                 client.close();
             }
         } catch (IOException | BKException | ExecutionException e) {
-            LOG.debug("The ledgers cannot be looked up", e);
+            LOG.debug("Failed to look up ledgers", e);
             return Optional.empty();
         }
     }

@@ -12,15 +12,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A ZooKeeper client that outlives its sessions: when one expires, a new client takes its place. Ephemeral nodes and
- * watches of the old session are gone then; callers that use them must look at {@link #client} again. Thread-safe.
+ * Wraps a ZooKeeper client and replaces it when its session expires. Ephemeral nodes and watches are lost on expiry, so
+ * callers that use them must call {@link #client} again. Thread-safe.
  */
 public final class ZooKeeperSession implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperSession.class);
 
     private static final long RETRY_MILLIS = 1_000;
 
-    /** Makes a client, which begins to connect. */
+    /** Creates a client that connects asynchronously. */
     interface Connecting {
         ZooKeeper connect(Watcher watcher) throws IOException;
     }
@@ -32,9 +32,9 @@ public final class ZooKeeperSession implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * Starts connecting and returns at once.
+     * Starts connecting and returns immediately.
      *
-     * @param timer for further attempts when an expired client cannot be replaced
+     * @param timer schedules retries if an expired client cannot be replaced
      */
     ZooKeeperSession(String servers, int sessionMillis, ScheduledExecutorService timer) throws IOException {
         this(watcher -> new ZooKeeper(servers, sessionMillis, watcher), timer);
@@ -46,12 +46,15 @@ public final class ZooKeeperSession implements AutoCloseable {
         client = connecting.connect(this::watch);
     }
 
-    /** The client of the present session. Calls on it fail with connection loss while there is no connection. */
+    /** Returns the client for the current session. Its calls fail with connection loss while it is disconnected. */
     public ZooKeeper client() {
         return client;
     }
 
-    /** Whether it had a connection when last heard of. The client's own state says so until it begins the next attempt. */
+    /**
+     * Returns the connection state according to the latest watcher event. The client's own state remains "connected"
+     * until it starts to reconnect.
+     */
     boolean isConnected() {
         return connected;
     }
@@ -73,7 +76,7 @@ public final class ZooKeeperSession implements AutoCloseable {
             default -> {}
         }
         if (event.getState() == Watcher.Event.KeeperState.Expired) {
-            LOG.warn("The ZooKeeper session has expired; a new one is opened");
+            LOG.warn("ZooKeeper session expired, opening a new one");
             replace();
         }
     }
@@ -83,15 +86,15 @@ public final class ZooKeeperSession implements AutoCloseable {
             return;
         }
         try {
-            // The expired client answers its outstanding requests and ends by itself, so it is neither closed nor
-            // waited for.
+            // An expired client completes its outstanding requests and shuts down automatically, so it does not need to
+            // be closed.
             client = connecting.connect(this::watch);
             if (closed) {
                 close();
             }
         } catch (IOException | RuntimeException | Error e) {
-            // The process may be short of descriptors or threads, for a while.
-            LOG.error("Cannot open a new ZooKeeper session, will try again", e);
+            // The process may be temporarily out of file descriptors or threads.
+            LOG.error("Failed to open a new ZooKeeper session, will retry", e);
             replaceLater();
         }
     }
@@ -100,7 +103,7 @@ public final class ZooKeeperSession implements AutoCloseable {
         try {
             var unused = timer.schedule(this::replace, RETRY_MILLIS, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.debug("closed", e);
+            LOG.debug("Not reconnecting to ZooKeeper: the timer has been shut down", e);
         }
     }
 }

@@ -19,14 +19,17 @@ import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 
 /**
- * Issues the tokens of a cluster's storage claim. One ZooKeeper node, next to the log descriptors, holds the newest generation as a
- * big-endian i64. Thread-safe; all methods block.
+ * Issues storage claim tokens for a cluster. The latest generation is stored as a big-endian i64 in a znode next to the
+ * log descriptors. Thread-safe; all methods block.
  */
 public final class ZooKeeperTokenIssuer implements TokenIssuer, AutoCloseable {
     private static final String PATH = "/headrace/storage-generation";
     private static final long RETRY_MILLIS = 100;
 
-    /** Exceeds the number of tokens that the previous metadata may have issued while the storage rejected writes. */
+    /**
+     * Larger than the number of tokens that could have been issued from the previous metadata while the storage was
+     * rejecting writes.
+     */
     private static final long TAKEOVER_GAP = 100_000_000;
 
     private final String cluster;
@@ -35,9 +38,9 @@ public final class ZooKeeperTokenIssuer implements TokenIssuer, AutoCloseable {
     private final ZooKeeperSession session;
 
     /**
-     * Starts connecting.
+     * Creates an issuer and starts connecting to ZooKeeper.
      *
-     * @param cluster the ID of the cluster
+     * @param cluster the cluster ID
      */
     public ZooKeeperTokenIssuer(LogOptions options, String cluster) throws IOException {
         this.cluster = cluster;
@@ -66,9 +69,10 @@ public final class ZooKeeperTokenIssuer implements TokenIssuer, AutoCloseable {
     }
 
     /**
-     * Takes the storage over from every other copy of the metadata. Only for metadata that is being rebuilt from the storage.
+     * Claims the storage, superseding every other copy of the metadata. Use only when rebuilding the metadata from the
+     * storage.
      *
-     * @param storedGeneration of the newest token in the storage; 0 if there is none
+     * @param storedGeneration the generation of the newest token in the storage, or 0 if no token exists
      */
     public void takeOver(long storedGeneration) {
         update(generation -> Math.max(generation, storedGeneration) + TAKEOVER_GAP);
@@ -77,8 +81,8 @@ public final class ZooKeeperTokenIssuer implements TokenIssuer, AutoCloseable {
     @Override
     public String describeConflict(ClaimToken token) {
         return "ZooKeeper's data is older than long-term storage, which is at generation " + token.generation()
-                + ", so it was probably restored from a backup. Using it would delete newer events. Put the current ZooKeeper data back,"
-                + " or see headrace cluster rebuild --help";
+                + ", so it was probably restored from a backup. Using it would delete newer events. Restore the"
+                + " current ZooKeeper data, or see headrace cluster rebuild --help";
     }
 
     /** Returns the new generation. Even an unchanged value is confirmed by the quorum, because a plain read may be stale. */

@@ -1,26 +1,27 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Partition logs on Apache BookKeeper. A log's state belongs to the loop of its partition: callbacks of the BookKeeper
- * and ZooKeeper clients hop there before they touch anything. Methods do not block unless their documentation says so.
- * Being unreadable is never a reason to delete anything.
+ * Partition logs on Apache BookKeeper. Log state is confined to the partition's event loop: BookKeeper and ZooKeeper
+ * callbacks switch to that loop before accessing it. Methods do not block unless documented otherwise. Data is never
+ * deleted just because it is unreadable.
  *
- * <p><b>A log is a chain of ledgers.</b> A frame is an entry; its entry id is its number minus that of the ledger's
- * first frame, always. The log's descriptor is one ZooKeeper node, changed by compare-and-set only: epoch, ledgers with
- * their first frames, truncation point, checkpoints. Each change has an attempt id, which tells a lost answer from a
- * lost race.
+ * <p><b>A log is a chain of ledgers.</b> Each frame is one entry, and its entry ID is always the frame number minus the
+ * ledger's first frame number. The log descriptor is a single znode that holds the epoch, the ledgers with their first
+ * frame numbers, the truncation point and the checkpoints. It is updated only by compare-and-set. Each update carries
+ * an attempt ID, which distinguishes a lost response from a lost race.
  *
- * <p><b>Taking over</b> ({@code LogOpening}): raise the epoch by compare-and-set, open the chain's ledgers with
- * BookKeeper's recovery, which fences the former owner, and add a fresh ledger. As a second defence, a log
- * acknowledges nothing unless ZooKeeper has recently confirmed its epoch ({@code OwnershipLease}).
+ * <p><b>Acquiring ownership</b> ({@code LogOpening}). The new owner increments the epoch by compare-and-set, recovers
+ * the ledgers in the chain, which fences the previous owner, and adds a new ledger. As a second safeguard, a log
+ * acknowledges appends only if ZooKeeper has recently confirmed its epoch ({@code OwnershipLease}).
  *
- * <p><b>Reading.</b> Frames that have left the partition's memory are read back a mebibyte at a time, or five on the
- * way to long-term storage.
+ * <p><b>Reading.</b> Frames evicted from the partition's memory are read back in batches of 1 MiB, or 5 MiB when they
+ * are moved to long-term storage.
  *
- * <p><b>Monitoring.</b> {@code BookieMonitor} reports missing replicas, on its own thread. {@code BookieSpace} polls free
- * disk space on the store's timer; while it is short, logs roll early and ask their partitions to truncate.
+ * <p><b>Monitoring.</b> {@code BookieMonitor} detects missing replicas on a dedicated thread. {@code BookieSpace} polls
+ * free disk space on the store's timer thread; while space is low, logs roll over early and request truncation from
+ * their partitions.
  *
- * <p>This package is not in the engine, because it opens sockets. Bookies for its tests are in
+ * <p>This package is outside the engine because it performs network I/O. Its tests use the bookies from
  * {@code persistence.ensemble}.
  */
 @NullMarked

@@ -11,24 +11,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches how much room the disk of the journal has. The disk counts as short of space well before it is full. Callers that
- * stop appending then leave room for operations that free space, such as deleting and truncating.
+ * Monitors free space on the journal disk. Low space is reported well before the disk is full, so that callers can stop
+ * appending while operations that free space, such as deletion and truncation, can still run.
  *
- * <p>May be asked from any thread. A thread of its own looks at the disk twenty times a second, so that even on a small
- * and fast disk, little is written between two looks compared with what is left.
+ * <p>Thread-safe. A dedicated thread polls the disk 20 times per second, so that even on a small, fast disk only a
+ * fraction of the remaining space can be used between polls.
  */
 public final class DiskSpace implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DiskSpace.class);
     private static final long PERIOD_MILLIS = 50;
 
-    // In multiples of the reserve. What is free beyond the reserve must have room for the appends under way when the
-    // disk becomes short, and for frames copied from a journal file before that file is deleted.
+    // Thresholds in multiples of the reserve. The space above the reserve must fit the appends that are in flight when
+    // space becomes low, and the frames copied out of a journal file before it is deleted.
     private static final int SHORT = 4;
     private static final int ENOUGH = 5;
 
     private static final int RESERVES_PER_DISK = 8;
 
-    /** Hears when the disk becomes short of space, and when it no longer is; on the thread of the watch. */
+    /** Notified on the monitor thread when the disk enters or leaves the low-space state. */
     @FunctionalInterface
     public interface Listener {
         void changed(boolean isShort);
@@ -46,7 +46,7 @@ public final class DiskSpace implements AutoCloseable {
     private volatile long enoughBytes;
     private volatile boolean isShort;
 
-    // On the thread of the watch.
+    // Accessed only on the monitor thread.
     private @Nullable Listener listener;
 
     DiskSpace(Disk disk, long mostReserveBytes) {
@@ -56,9 +56,9 @@ public final class DiskSpace implements AutoCloseable {
     }
 
     /**
-     * Watches the disk of a directory.
+     * Starts monitoring a file store.
      *
-     * @param mostReserveBytes bytes to keep free on a large disk
+     * @param mostReserveBytes the number of bytes to keep free on a large disk
      */
     public static DiskSpace watching(FileStore store, long mostReserveBytes) {
         DiskSpace space = new DiskSpace(Disk.of(store), mostReserveBytes);
@@ -66,22 +66,22 @@ public final class DiskSpace implements AutoCloseable {
         return space;
     }
 
-    /** Bytes that were free a moment ago. */
+    /** Returns the free bytes as of the last poll. */
     public long freeBytes() {
         return freeBytes;
     }
 
-    /** Bytes that must be free for the disk to be no longer short of space. */
+    /** Returns the free bytes required to leave the low-space state. */
     public long enoughBytes() {
         return enoughBytes;
     }
 
-    /** Whether only operations that free space should still write. */
+    /** Returns whether disk space is low, in which case only operations that free space should write. */
     public boolean isShort() {
         return isShort;
     }
 
-    /** Tells {@code newListener} of every change from now on, and at once if the disk is short of space already. */
+    /** Sets the listener for state changes. It is notified immediately if space is already low. */
     public void listen(Listener newListener) {
         watch.execute(() -> {
             listener = newListener;
@@ -91,14 +91,14 @@ public final class DiskSpace implements AutoCloseable {
         });
     }
 
-    /** Also runs {@code task} each time that the disk is looked at, on the thread of the watch. */
+    /** Runs {@code task} on the monitor thread at each poll interval. */
     public void alsoLook(Runnable task) {
         Runnable lasting = () -> {
             try {
                 task.run();
             } catch (RuntimeException | Error e) {
-                // Otherwise the executor would silently never run it again.
-                LOG.error("unexpected failure", e);
+                // An uncaught exception would silently cancel all future runs.
+                LOG.error("Unexpected error in disk space monitor task", e);
             }
         };
         var unused = watch.scheduleWithFixedDelay(lasting, PERIOD_MILLIS, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
@@ -117,7 +117,7 @@ public final class DiskSpace implements AutoCloseable {
             enoughBytes = ENOUGH * reserve;
             update(free < (isShort ? ENOUGH : SHORT) * reserve);
         } catch (IOException e) {
-            LOG.debug("How much room the disk has is not known", e);
+            LOG.debug("Failed to determine free disk space", e);
         }
     }
 
@@ -131,7 +131,7 @@ public final class DiskSpace implements AutoCloseable {
         }
     }
 
-    /** A disk, which may grow. */
+    /** Provides disk usage. The total size may grow at runtime. */
     interface Disk {
         long usableBytes() throws IOException;
 

@@ -16,7 +16,7 @@ import java.util.Objects;
 public final class WholeFile {
     private WholeFile() {}
 
-    /** Creates or replaces a file; its content is on disk when this returns. */
+    /** Creates or replaces a file. The content is durable when this method returns. */
     public static void write(Path file, byte[] content) throws IOException {
         Path whole = file.resolveSibling(file.getFileName() + ".new");
         try (FileChannel channel = FileChannel.open(
@@ -28,7 +28,7 @@ public final class WholeFile {
         syncNames(Objects.requireNonNull(file.toAbsolutePath().getParent()));
     }
 
-    /** Syncs a directory, so that files created or deleted there stay so after a power failure. */
+    /** Syncs a directory, so that file creations and deletions in it survive a power failure. */
     public static void syncNames(Path directory) throws IOException {
         try (FileChannel names = FileChannel.open(directory, StandardOpenOption.READ)) {
             names.force(true);

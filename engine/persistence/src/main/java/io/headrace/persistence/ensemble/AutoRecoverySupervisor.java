@@ -20,18 +20,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs BookKeeper's AutoRecovery beside a bookie. It is restarted when it ends, as it does with its ZooKeeper session, and
- * when the nodes publish other racks. BookKeeper's own embedding would stop the bookie with it.
+ * Runs BookKeeper's AutoRecovery alongside a bookie. Restarts it when it terminates, for example on ZooKeeper session
+ * expiry, and when the published rack mapping changes. BookKeeper's embedded mode would shut down the bookie along with
+ * AutoRecovery.
  */
 final class AutoRecoverySupervisor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AutoRecoverySupervisor.class);
     private static final long CHECK_MILLIS = 2_000;
     private static final long STOP_MILLIS = 500;
 
-    /** The worker pauses for this long after each ledger that is open or has been deleted. */
+    /** Replication worker backoff after each open or deleted ledger. */
     private static final int BACKOFF_MILLIS = 500;
 
-    /** Entries that are copied at a time, of up to 1 MiB each. */
+    /** Number of entries copied per batch. Each entry is up to 1 MiB. */
     private static final int BATCH_ENTRIES = 32;
 
     private final ScheduledExecutorService executor =
@@ -45,12 +46,13 @@ final class AutoRecoverySupervisor implements AutoCloseable {
     private AtomicBoolean hasEnded = new AtomicBoolean();
     private Map<String, String> racks = Map.of();
 
-    /** Starts in the background. */
+    /** Creates the supervisor and starts it in the background. */
     AutoRecoverySupervisor(BookieOptions options, String bookie, BookKeeperMetadata metadata) {
         this.options = options;
         this.bookie = bookie;
         this.metadata = metadata;
-        // A new auditor checks all bookies at once, so bookies that start together get time to register.
+        // A new auditor checks all bookies immediately, so delay it to give concurrently starting bookies time to
+        // register.
         this.checks = executor.scheduleWithFixedDelay(
                 this::check, options.timeout().toMillis() / 2, CHECK_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -65,14 +67,14 @@ final class AutoRecoverySupervisor implements AutoCloseable {
             }
         } catch (Exception e) {
             if (!executor.isShutdown()) {
-                LOG.warn("AutoRecovery cannot start and will be retried: {}", e.toString());
+                LOG.warn("Failed to start AutoRecovery, will retry: {}", e.toString());
             }
         }
     }
 
     private void start() throws Exception {
         ServerConfiguration conf = configuration();
-        // BookKeeper keeps the first value in ZooKeeper, and would ignore a changed setting.
+        // BookKeeper persists the initial value in ZooKeeper and would ignore later configuration changes.
         try (var ledgers = metadata.client().getLedgerManagerFactory().newLedgerUnderreplicationManager()) {
             int delay = conf.getLostBookieRecoveryDelay();
             if (!ledgers.initializeLostBookieRecoveryDelay(delay) && ledgers.getLostBookieRecoveryDelay() != delay) {
@@ -94,13 +96,14 @@ final class AutoRecoverySupervisor implements AutoCloseable {
                 .withSession(millis)
                 .withRacks(racks)
                 .withCertificate(options.certificate()));
-        // Otherwise many reads would ask the lost bookie first.
+        // Without reordering, many reads would try the lost bookie first.
         client.setReorderReadSequenceEnabled(true);
         ServerConfiguration conf = new ServerConfiguration(client);
         conf.setBookieId(bookie);
         conf.setRereplicationEntryBatchSize(BATCH_ENTRIES);
         conf.setLostBookieRecoveryDelay(seconds);
-        // An active writer replaces the bookie within this time. The open ledger of an idle one is closed.
+        // An active writer replaces the lost bookie within this period. An idle writer's ledger is closed once it
+        // expires.
         conf.setOpenLedgerRereplicationGracePeriod(Integer.toString(millis / 2));
         conf.setLockReleaseOfFailedLedgerGracePeriod(Integer.toString(millis));
         conf.setRwRereplicateBackoffMs(BACKOFF_MILLIS);
@@ -118,7 +121,9 @@ final class AutoRecoverySupervisor implements AutoCloseable {
         }
     }
 
-    /** Waits only briefly: an instance that is not the auditor takes ten seconds to leave the election. */
+    /**
+     * Stops AutoRecovery. Waits only briefly, because a non-auditor instance takes ten seconds to leave the election.
+     */
     @Override
     public void close() {
         executor.execute(this::stop);

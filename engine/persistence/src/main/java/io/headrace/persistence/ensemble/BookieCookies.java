@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The cookies of a bookie, by which it knows its data again: one in each of its directories, and one in ZooKeeper. BookKeeper
- * compares them literally. So it would refuse a data directory that has been moved, or one whose first start was cut short between
- * two cookies.
+ * Maintains the cookies that identify a bookie's data: one in each directory and one in ZooKeeper. BookKeeper requires
+ * an exact match, so it would otherwise reject a data directory that has been moved, or whose first startup was
+ * interrupted between two cookie writes.
  */
 final class BookieCookies {
     private static final Logger LOG = LoggerFactory.getLogger(BookieCookies.class);
@@ -40,10 +40,10 @@ final class BookieCookies {
     private final Path data;
 
     /**
-     * Cookies of one bookie.
+     * Creates the cookie manager for a bookie.
      *
-     * @param conf has its id and directories
-     * @param data the directory that has them; locked by this process
+     * @param conf provides the bookie ID and directories
+     * @param data the parent data directory, which this process must have locked
      */
     BookieCookies(ServerConfiguration conf, Path data) {
         this.conf = conf;
@@ -52,7 +52,7 @@ final class BookieCookies {
     }
 
     /**
-     * Creates the cluster's metadata if there is none, and has the cookies name the directories as they are called today.
+     * Initializes the cluster metadata if necessary, and updates the cookies with the current directory paths.
      *
      * @throws EnsembleException if the data belongs to another cluster
      */
@@ -79,7 +79,10 @@ final class BookieCookies {
         }
     }
 
-    /** Returns whether all directories have a cookie. BookKeeper makes the cookies of a new bookie. */
+    /**
+     * Updates the on-disk cookies and returns whether every directory has one. For a new bookie, BookKeeper creates
+     * them.
+     */
     private boolean prepareDirectories(Cookie cookie, boolean registered) throws IOException {
         boolean everywhere = true;
         for (File directory : directories()) {
@@ -100,8 +103,8 @@ final class BookieCookies {
     }
 
     /**
-     * Removes the registration of a former run. A killed process leaves it behind until its session expires, and the
-     * bookie would wait for that. The lock on the data directory proves that no other process is using it.
+     * Removes a stale registration from a previous run. After a kill, the registration remains until the session
+     * expires, which would delay startup. The data directory lock guarantees that no other process is using it.
      */
     private void forgetFormerRun(RegistrationManager registration, ZooKeeper zooKeeper) throws Exception {
         if (exists(zooKeeper, "/available/" + bookie)) {
@@ -117,20 +120,20 @@ final class BookieCookies {
     }
 
     /**
-     * Several bookies may try to create the cluster at the same time. All but one fail, and use what that one has
-     * created.
+     * Initializes the cluster metadata. If several bookies do so concurrently, one succeeds and the others use its
+     * metadata.
      */
     private static void beginCluster(RegistrationManager registration) {
         try {
             registration.initNewCluster();
         } catch (Exception e) {
-            LOG.debug("another bookie has been faster", e);
+            LOG.debug("Cluster metadata was already initialized by another bookie", e);
         }
     }
 
     /**
-     * Syncs the cookies. The bookie leaves that to the system, which may take half a minute, and does not start with
-     * incomplete cookies.
+     * Syncs the cookies to disk. BookKeeper relies on OS writeback, which can take 30 seconds, and fails to start if a
+     * cookie is incomplete.
      */
     void sync() throws IOException {
         for (File directory : directories()) {
@@ -141,7 +144,7 @@ final class BookieCookies {
         }
     }
 
-    /** Where the bookie puts its files below the directories that it is given. */
+    /** Returns the subdirectories of the journal and ledger directories in which the bookie stores its files. */
     private List<File> directories() {
         return List.of(
                 Path.of(conf.getJournalDirNames()[0], BookKeeperConstants.CURRENT_DIR)
@@ -154,12 +157,15 @@ final class BookieCookies {
         return directory.toPath().resolve(BookKeeperConstants.VERSION_FILENAME);
     }
 
-    /** Whether a file is empty because the process was killed, or power lost, before its content was written. */
+    /** Returns whether the file exists but is empty, as happens if a kill or power failure interrupts the write. */
     private static boolean isCutShort(Path file) throws IOException {
         return Files.exists(file) && Files.size(file) == 0;
     }
 
-    /** Whether the first start got no further than the cookie: then there is no data yet, and a new cookie is safe. */
+    /**
+     * Returns whether the first startup wrote only the cookie. In that case there is no data yet, and the cookie can be
+     * recreated safely.
+     */
     private static boolean hasOnlyCookie(File directory) {
         String[] names = directory.list();
         return names != null && names.length == 1;
@@ -181,15 +187,16 @@ final class BookieCookies {
         }
     }
 
-    /** Refuses a cookie that differs from ours in more than the names of directories. */
+    /** Rejects a cookie that differs from the expected one in anything other than directory paths. */
     private void check(Cookie found, Cookie ours) {
         Cookie renamed = Cookie.newBuilder(found)
                 .setJournalDirs(conf.getJournalDirNames()[0])
                 .setLedgerDirs(Cookie.encodeDirPaths(conf.getLedgerDirNames()))
                 .build();
         if (!renamed.equals(ours)) {
-            throw new EnsembleException("the bookie's files in " + data + " belong to another cluster than that of its"
-                    + " ZooKeeper: name the ZooKeeper that they belong to, or choose another data directory");
+            throw new EnsembleException("bookie data in " + data
+                    + " belongs to a different cluster than the configured ZooKeeper; specify the matching"
+                    + " ZooKeeper or use a different data directory");
         }
     }
 }

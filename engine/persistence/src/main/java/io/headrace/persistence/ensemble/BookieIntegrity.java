@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the integrity checks of one bookie on background threads: verifies its ledgers after startup, keeps its
- * {@link BookieRecord} current, and stops the bookie if ZooKeeper is rolled back.
+ * Runs a bookie's integrity checks on background threads: verifies its ledgers after startup, keeps its
+ * {@link BookieRecord} up to date, and stops the bookie if ZooKeeper is rolled back.
  */
 final class BookieIntegrity {
     private static final Logger LOG = LoggerFactory.getLogger(BookieIntegrity.class);
@@ -38,7 +38,7 @@ final class BookieIntegrity {
     private static final long CLOSED_RETRY_MILLIS = 2_000;
     private static final long ZOOKEEPER_WAIT_MILLIS = 2_000;
 
-    /** Closed ledgers are removed from the record whenever it has grown by this many. */
+    /** Closed ledgers are pruned each time the record grows by this many ledgers. */
     private static final int PRUNE_STEP = 64;
 
     private final ScheduledExecutorService verifying =
@@ -51,7 +51,7 @@ final class BookieIntegrity {
     private final Consumer<String> onFailure;
     private final String address;
 
-    /** Recovery waits for open ledgers, so they do not queue behind closed ones. */
+    /** Open ledgers have a separate verifier because they block recovery and must not wait for closed ledgers. */
     private final ReplicaVerifier openVerifier;
 
     private final ReplicaVerifier closedVerifier;
@@ -67,7 +67,7 @@ final class BookieIntegrity {
         void run() throws Exception;
     }
 
-    /** Prepares a bookie that has bound its port but does not serve yet. */
+    /** Sets up the checks for a bookie that has bound its port but is not serving requests yet. */
     BookieIntegrity(
             BookieServer server,
             BookKeeperMetadata metadata,
@@ -95,12 +95,15 @@ final class BookieIntegrity {
         if (previous.isEmpty() && storage.unverified().isEmpty()) {
             replacePredecessors();
         }
-        // The record must stop being final before the first entry is acknowledged.
+        // The record's final flag must be cleared before the first entry is acknowledged.
         recorded = snapshot(false);
         rollback.write(recorded);
     }
 
-    /** An empty bookie at the address of another one means that the other one's disk is lost. */
+    /**
+     * Declares previous bookies at this address lost. An empty bookie at the same address implies that their disk was
+     * lost.
+     */
     private void replacePredecessors() throws IOException, KeeperException, InterruptedException {
         for (String other : metadata.expectedBookies()) {
             if (BookieRecord.read(metadata.zooKeeper(), other)
@@ -113,7 +116,7 @@ final class BookieIntegrity {
     }
 
     /**
-     * Starts the background work, once the journal has been replayed.
+     * Starts the background tasks. Must be called after journal replay.
      *
      * @throws EnsembleException if ZooKeeper has been rolled back
      */
@@ -144,7 +147,7 @@ final class BookieIntegrity {
         }
         BookieRecord current = snapshot(false);
         if (!current.equals(recorded)) {
-            // Otherwise a crash could lose a recorded entry, which would look like damage.
+            // Sync first: otherwise a crash could lose a recorded entry, which would be mistaken for corruption.
             storage.sync();
             rollback.write(current);
             recorded = current;
@@ -164,9 +167,9 @@ final class BookieIntegrity {
     }
 
     /**
-     * Stops the background work and the bookie.
+     * Stops the background tasks and the bookie.
      *
-     * @param stopBookie shuts the bookie down, and returns whether that was clean
+     * @param stopBookie shuts down the bookie and returns whether the shutdown was clean
      */
     void stop(BooleanSupplier stopBookie) {
         isStopping = true;
@@ -207,12 +210,10 @@ final class BookieIntegrity {
         } catch (EnsembleException | Error e) {
             hasFailed = true;
             onFailure.accept(
-                    e instanceof Error
-                            ? "an integrity check of the bookie failed: " + e
-                            : String.valueOf(e.getMessage()));
+                    e instanceof Error ? "bookie integrity check failed: " + e : String.valueOf(e.getMessage()));
         } catch (Exception e) {
             if (!isStopping) {
-                LOG.warn("An integrity check of the bookie failed and will be retried: {}", e.toString());
+                LOG.warn("Bookie integrity check failed, will retry: {}", e.toString());
             }
         }
         return false;

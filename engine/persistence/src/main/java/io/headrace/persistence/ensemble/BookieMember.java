@@ -37,29 +37,29 @@ import org.apache.zookeeper.ZooKeeper;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A bookie of an ensemble. Starting and closing block. */
+/** Runs a bookie in this process. Starting and closing block. */
 public final class BookieMember implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BookieMember.class);
     private static final int CONNECT_MILLIS = 30_000;
     private static final String NAME_FILE = "bookie-name";
     private static final String IF_DAMAGED =
-            "If its files are damaged and other bookies have replicas, start it with an empty directory";
+            "If the files are corrupt and other bookies have replicas, start the bookie with an empty" + " directory";
 
-    /** Stops the parts that have been started, in reverse order. */
+    /** Shutdown actions for the started components, in reverse start order. */
     private final Deque<Runnable> stops = new ArrayDeque<>();
 
-    /** BookKeeper may report a regular shutdown as a failure. */
+    /** Suppresses failure callbacks, because BookKeeper may report a normal shutdown as a failure. */
     private volatile boolean isClosing;
 
     private BookieMember() {}
 
     /**
-     * Starts a bookie; returns when it serves. Its name is kept in its directory, so that it may come back at another
-     * address.
+     * Starts a bookie and blocks until it is serving requests. The bookie name is stored in its directory, so it can be
+     * restarted at a different address.
      *
-     * @param onFailure called from any thread if it stops later by itself, because of a failed write, say. The process should
-     *     end: the next start recovers what was acknowledged
-     * @throws EnsembleException with one line that says what to do, if it cannot start
+     * @param onFailure called on any thread if the bookie stops unexpectedly, for example after a write failure. The
+     *     process should then exit; acknowledged data is recovered on restart
+     * @throws EnsembleException if startup fails, with a single-line message that includes the remedy
      */
     public static BookieMember start(BookieOptions options, Consumer<String> onFailure) throws InterruptedException {
         check(options);
@@ -81,16 +81,16 @@ public final class BookieMember implements AutoCloseable {
         } catch (Exception e) {
             member.close();
             throw new EnsembleException(
-                    "the bookie cannot start in " + options.directory() + " (" + e.getMessage()
-                            + "); the data has been left untouched. " + IF_DAMAGED,
+                    "failed to start the bookie in " + options.directory() + " (" + e.getMessage()
+                            + "); no data was modified. " + IF_DAMAGED,
                     e);
         }
     }
 
     private static void check(BookieOptions options) {
         if (options.directory().toAbsolutePath().toString().contains(",")) {
-            throw new EnsembleException("the data directory " + options.directory()
-                    + " has a comma in its path, where BookKeeper would split it: choose another one");
+            throw new EnsembleException("data directory " + options.directory()
+                    + " contains a comma, which BookKeeper treats as a separator; use a different directory");
         }
         InetAddress host = options.host();
         InetAddress meant;
@@ -98,17 +98,18 @@ public final class BookieMember implements AutoCloseable {
             meant = InetAddress.getByName(options.advertised());
         } catch (UnknownHostException e) {
             throw new EnsembleException(
-                    "the advertised host " + options.advertised() + " cannot be resolved on this machine: correct it",
+                    "advertised host " + options.advertised()
+                            + " cannot be resolved on this machine; check the host name",
                     e);
         }
         if (!host.isAnyLocalAddress() && !meant.equals(host)) {
-            throw new EnsembleException("the advertised host " + options.advertised() + " resolves to "
+            throw new EnsembleException("advertised host " + options.advertised() + " resolves to "
                     + meant.getHostAddress() + ", but the bookie listens on " + host.getHostAddress()
-                    + ": make them the same, or let it listen on all addresses");
+                    + "; use the same address for both, or listen on all addresses");
         }
     }
 
-    /** Locks a directory for this process, creating it if there is none. */
+    /** Locks a directory for this process, creating it if necessary. */
     private static FileChannel lock(Path directory) {
         try {
             Files.createDirectories(directory);
@@ -116,14 +117,14 @@ public final class BookieMember implements AutoCloseable {
                     FileChannel.open(directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             if (!tryLock(channel)) {
                 channel.close();
-                throw new EnsembleException("the data directory " + directory
-                        + " is in use by another process: stop it or choose another data directory");
+                throw new EnsembleException("data directory " + directory
+                        + " is in use by another process; stop that process or use a different directory");
             }
             return channel;
         } catch (IOException e) {
             throw new EnsembleException(
-                    "the data directory " + directory + " cannot be written (" + e
-                            + "): give this user write permission or choose another data directory",
+                    "data directory " + directory + " is not writable (" + e
+                            + "); grant this user write permission or use a different directory",
                     e);
         }
     }
@@ -132,22 +133,22 @@ public final class BookieMember implements AutoCloseable {
         try {
             return channel.tryLock() != null;
         } catch (OverlappingFileLockException e) {
-            return false; // held by this very process
+            return false; // already locked by this process
         }
     }
 
     /**
-     * Fails if there is no room to replay the journal. A bookie that has turned read-only because of its disk leaves that much,
-     * so it can be started again.
+     * Fails if there is not enough free space to replay the journal. A bookie switches to read-only early enough to
+     * leave this much, so it can still be restarted.
      */
     private static void checkRoom(Path directory) throws IOException {
         FileStore disk = Files.getFileStore(directory);
         long free = disk.getUsableSpace();
         long needed = BookieSpace.reserveBytes(disk.getTotalSpace()) / 2;
         if (free < needed) {
-            throw new EnsembleException("the disk of " + directory + " is full (" + (free >> 20)
-                    + " MiB left, at least " + (needed >> 20)
-                    + " MiB needed): free some space or choose another data directory");
+            throw new EnsembleException(
+                    "disk containing " + directory + " is full (" + (free >> 20) + " MiB free, at least "
+                            + (needed >> 20) + " MiB required); free up space or use a different data directory");
         }
     }
 
@@ -166,12 +167,12 @@ public final class BookieMember implements AutoCloseable {
         stops.push(metadata::close);
         MetadataRollbackCheck rollback = new MetadataRollbackCheck(metadata, conf.getBookieId(), options.directory());
         rollback.verify(List.of());
-        // BookKeeper would unpack it among temporary files, where each process that is killed leaves another copy.
+        // BookKeeper would extract the library to the temp directory, where each killed process leaks a copy.
         RocksCheckpointStore.loadLibrary(options.directory());
         EmbeddedServer server = build(conf, options);
         LifecycleComponentStack components = server.getLifecycleComponentStack();
-        components.setExceptionHandler((thread, cause) ->
-                onFailure.accept("the bookie has stopped after an error, see the log above: " + cause));
+        components.setExceptionHandler(
+                (thread, cause) -> onFailure.accept("bookie stopped due to an error (see the log above): " + cause));
         stops.push(components::close);
         cookies.sync();
         BookieServer bookie = server.getBookieService().getServer();
@@ -183,8 +184,8 @@ public final class BookieMember implements AutoCloseable {
         }));
         components.start();
         if (!bookie.isRunning()) {
-            throw new EnsembleException("the bookie could not read back its data in " + options.directory()
-                    + " (see the log above); the data has been left untouched. " + IF_DAMAGED);
+            throw new EnsembleException("bookie failed to recover its data in " + options.directory()
+                    + " (see the log above); no data was modified. " + IF_DAMAGED);
         }
         integrity.start();
         stops.push(new AutoRecoverySupervisor(options, conf.getBookieId(), metadata)::close);
@@ -197,11 +198,11 @@ public final class BookieMember implements AutoCloseable {
                 connected.countDown();
             }
         });
-        // An ensemble that has just been started is without a leader for a moment, and then answers nobody.
+        // A newly started ensemble does not serve clients until it has elected a leader.
         if (!connected.await(CONNECT_MILLIS, TimeUnit.MILLISECONDS)) {
             client.close();
-            throw new EnsembleException("no ZooKeeper answers at " + servers + " within " + CONNECT_MILLIS
-                    + " ms: is it running, and is that its address?");
+            throw new EnsembleException("failed to connect to ZooKeeper at " + servers + " within " + CONNECT_MILLIS
+                    + " ms; check that it is running and that the address is correct");
         }
         return client;
     }
@@ -213,8 +214,8 @@ public final class BookieMember implements AutoCloseable {
                     .build();
         } catch (BookieException.InvalidCookieException e) {
             throw new EnsembleException(
-                    "part of the bookie's data in " + options.directory()
-                            + " is missing: restore the whole directory from one copy. " + IF_DAMAGED,
+                    "bookie data in " + options.directory()
+                            + " is incomplete; restore the entire directory from a single backup. " + IF_DAMAGED,
                     e);
         }
     }
@@ -242,7 +243,7 @@ public final class BookieMember implements AutoCloseable {
         try {
             lock.close();
         } catch (IOException e) {
-            LOG.debug("The lock file could not be closed", e);
+            LOG.debug("Failed to close the lock file", e);
         }
     }
 }

@@ -8,16 +8,17 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What a {@link BookieMember} is told.
+ * Settings for a {@link BookieMember}.
  *
- * @param directory where it keeps everything; created if absent. May be moved while the bookie is down
- * @param zooKeeper servers of the cluster's ZooKeeper ensemble, as {@code host:port,host:port}
- * @param host address that it listens on
- * @param advertised name or address that clients are told; here it must resolve to {@code host}, unless that stands for
- *     all addresses
- * @param port for clients; 0 picks a free one
- * @param certificate of the bookie, which then answers encrypted, and only those who have one, too
- * @param timeout the ZooKeeper session timeout, and the delay after its expiry until a bookie's ledgers are re-replicated; at least a second
+ * @param directory the data directory, created if absent; may be moved while the bookie is stopped
+ * @param zooKeeper the ZooKeeper connect string, as {@code host:port,host:port}
+ * @param host the bind address
+ * @param advertised the host name or address advertised to clients; must resolve locally to {@code host}, unless that
+ *     is the wildcard address
+ * @param port the client port, or 0 for an ephemeral port
+ * @param certificate the bookie's certificate; if present, mutual TLS is required
+ * @param timeout the ZooKeeper session timeout, also used as the delay between session expiry and re-replication of a
+ *     bookie's ledgers; at least one second
  */
 public record BookieOptions(
         Path directory,
@@ -27,26 +28,26 @@ public record BookieOptions(
         int port,
         Optional<ProcessCertificate> certificate,
         Duration timeout) {
-    /** Long enough for a restart. */
+    /** The default timeout, long enough to cover a bookie restart. */
     public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
     public BookieOptions {
         if (port < 0 || port > 65535) {
-            throw new IllegalArgumentException("the port must be between 0 and 65535, but is " + port);
+            throw new IllegalArgumentException("port must be between 0 and 65535, got " + port);
         }
     }
 
-    /** A bookie that answers everybody. */
+    /** Creates options for a bookie without TLS or client authentication. */
     public BookieOptions(Path directory, String zooKeeper, InetAddress host, String advertised, int port) {
         this(directory, zooKeeper, host, advertised, port, Optional.empty(), DEFAULT_TIMEOUT);
     }
 
-    /** The directory of the journal. */
+    /** Returns the journal directory. */
     Path journal() {
         return directory.resolve("journal");
     }
 
-    /** The directory of entry logs and their index. */
+    /** Returns the directory for entry logs and their index. */
     Path ledgers() {
         return directory.resolve("ledgers");
     }

@@ -11,41 +11,41 @@ import org.apache.bookkeeper.bookie.storage.ldb.DbLedgerStorage;
 import org.apache.bookkeeper.conf.ServerConfiguration;
 
 /**
- * BookKeeper's settings for a bookie with a heap and direct memory of some hundred megabytes, whose journal and entry logs
- * share a disk. Ledgers are written once, hardly ever read, and deleted within minutes. What is not set here has
- * BookKeeper's default.
+ * Builds the BookKeeper configuration for a bookie with a few hundred megabytes of heap and direct memory, and a single
+ * disk for the journal and entry logs. Ledgers are written once, rarely read, and deleted within minutes. All other
+ * settings keep BookKeeper's defaults.
  */
 final class BookieSettings {
-    /** Where the cluster's metadata is in ZooKeeper. */
+    /** The ZooKeeper root path of the BookKeeper metadata. */
     static final String LEDGERS_PATH = "/ledgers";
 
     private static final long MIB = 1L << 20;
 
-    /** Size of an entry log: what is deleted as a whole when all its ledgers are. */
+    /** Entry log size. An entry log is deleted once all of its ledgers have been deleted. */
     private static final long ENTRY_LOG_BYTES = 128 * MIB;
 
     /**
-     * Entries in memory, on their way to entry logs, take half the size of one: first in one half of that, and when it is full, in
-     * the other, while the first is written. Then journal files from before are deleted. So this is about what a killed bookie
-     * replays at its next start.
+     * Ratio of entry log size to write cache size. The cache is double-buffered: one half accepts entries while the
+     * other is flushed, after which older journal files are deleted. The cache size is therefore roughly the amount
+     * that a killed bookie replays on restart.
      */
     private static final int CACHES_PER_ENTRY_LOG = 2;
 
-    /** The longest entries, of about a mebibyte, must fit in. */
+    /** Minimum write cache size. The cache must fit the largest entries, which are about 1 MiB. */
     private static final long MIN_CACHE_MIB = 8;
 
-    /** A small disk has room for at least so many entry logs. */
+    /** On a small disk, entry logs are sized so that at least this many fit. */
     private static final int ENTRY_LOGS_PER_DISK = 32;
 
     private static final int DISK_CHECK_MILLIS = 1_000;
 
-    /** Entries read ahead from entry logs, for partitions that are recovered or that move old data to long-term storage. */
+    /** Read-ahead cache size, for partitions that are recovering or moving old data to long-term storage. */
     private static final long READ_AHEAD_MIB = 16;
 
-    /** Memory for RocksDB's blocks and changes. Each entry takes some dozen bytes in the index. */
+    /** Size of the RocksDB block cache and of its write buffer. The index uses a few dozen bytes per entry. */
     private static final long INDEX_MIB = 16;
 
-    /** Entries on their way to the journal. When there are more, the bookie stops reading from its clients. */
+    /** Journal queue limit. When it is exceeded, the bookie stops reading from its clients. */
     private static final long JOURNAL_QUEUE_MIB = 32;
 
     private BookieSettings() {}
@@ -54,7 +54,8 @@ final class BookieSettings {
         ServerConfiguration conf = new ServerConfiguration();
         conf.setMetadataServiceUri("zk+hierarchical://" + options.zooKeeper().replace(',', ';') + LEDGERS_PATH);
         conf.setZkTimeout((int) options.timeout().toMillis());
-        // Else a bookie whose registration meets a lost connection would sleep for that timeout, with its port open.
+        // By default, a connection loss during registration would stall the bookie for a full session timeout, with its
+        // port open.
         conf.setZkRetryBackoffStartMs(100);
         conf.setZkRetryBackoffMaxMs(500);
         conf.setJournalDirName(options.journal().toString());
@@ -70,7 +71,7 @@ final class BookieSettings {
 
     private static void network(ServerConfiguration conf, BookieOptions options) throws IOException {
         if (!options.host().isAnyLocalAddress()) {
-            // With an interface named, the bookie binds to its advertised address only instead of to all interfaces.
+            // Setting an interface makes the bookie bind only to its advertised address instead of all interfaces.
             conf.setListeningInterface(interfaceOf(options.host()));
         }
         conf.setAdvertisedAddress(options.advertised());
@@ -81,31 +82,35 @@ final class BookieSettings {
         options.certificate().ifPresent(certificate -> certificate.addTo(conf));
     }
 
-    /** Name of the network interface that has an address; for loopback {@code lo} on Linux and {@code lo0} on macOS. */
+    /**
+     * Returns the name of the network interface with the given address. For loopback, this is {@code lo} on Linux and
+     * {@code lo0} on macOS.
+     */
     private static String interfaceOf(InetAddress host) throws IOException {
         NetworkInterface found = NetworkInterface.getByInetAddress(host);
         if (found == null) {
-            throw new EnsembleException("this machine has no network interface with " + host.getHostAddress()
-                    + ": set one up, or choose another address");
+            throw new EnsembleException("no network interface has the address " + host.getHostAddress()
+                    + "; configure one or use a different address");
         }
         return found.getName();
     }
 
     private static void journal(ServerConfiguration conf) {
-        // A lone entry is synced at once; under load, what arrives during one sync shares the next.
+        // A single entry is synced immediately. Under load, entries that arrive during a sync are grouped into the next
+        // one.
         conf.setJournalFlushWhenQueueEmpty(true);
         conf.setJournalMaxGroupWaitMSec(1);
-        // Files from before the last checkpoint are of no use.
+        // Journal files older than the last checkpoint are not needed.
         conf.setMaxBackupJournals(0);
         conf.setProperty("journalMaxMemorySizeMb", JOURNAL_QUEUE_MIB);
-        // Dropping journal pages from the page cache needs access to JDK internals that a plain launch does not give.
+        // Evicting journal pages from the page cache requires JDK internals that are not accessible by default.
         conf.setJournalRemovePagesFromCache(false);
     }
 
     /**
-     * DbLedgerStorage, because it writes entries to their logs, syncs these, and only then the index. BookKeeper's other
-     * storages write the index at any time. If all bookies were killed at once, it could name entries that no log has, and their
-     * ledger could not be recovered.
+     * Configures DbLedgerStorage, which syncs the entry logs before writing the index. BookKeeper's other storage
+     * implementations may write the index at any time. If all bookies were killed simultaneously, the index could then
+     * reference entries that are in no entry log, making the ledger unrecoverable.
      */
     private static void storage(ServerConfiguration conf, long entryLogBytes) {
         conf.setLedgerStorageClass(GuardedLedgerStorage.class.getName());
@@ -117,36 +122,38 @@ final class BookieSettings {
         conf.setProperty("dbStorage_rocksDB_blockCacheSize", INDEX_MIB * MIB);
         conf.setProperty("dbStorage_rocksDB_writeBufferSizeMB", INDEX_MIB);
         conf.setProperty("dbStorage_rocksDB_logLevel", "warn");
-        // By default an entry is read from disk in pieces of 512 bytes.
+        // The default read buffer is only 512 bytes.
         conf.setReadBufferBytes(128 << 10);
-        // Most entry logs have nothing but deleted ledgers after a minute, and are deleted as a whole.
+        // After a minute, most entry logs contain only deleted ledgers and can be removed without compaction.
         conf.setGcWaitTime(TimeUnit.MINUTES.toMillis(1));
         conf.setMinorCompactionInterval(TimeUnit.HOURS.toSeconds(1));
         conf.setMajorCompactionInterval(TimeUnit.HOURS.toSeconds(6));
         conf.setMajorCompactionThreshold(0.5);
-        // ZooKeeper's list of ledgers may lack one that was created while it was read.
+        // The ledger listing from ZooKeeper may miss a concurrently created ledger.
         conf.setVerifyMetadataOnGc(true);
     }
 
-    /** The bookie takes limits as fractions of the disk, and a fixed fraction would waste much of a large one. */
+    /**
+     * Derives the disk thresholds from the disk size. BookKeeper expects fractions, and a fixed fraction would waste
+     * space on a large disk.
+     */
     private static void disk(ServerConfiguration conf, long diskBytes) {
         long reserve = BookieSpace.reserveBytes(diskBytes);
         float reserved = (float) reserve / diskBytes;
         conf.setDiskCheckInterval(DISK_CHECK_MILLIS);
         conf.setDiskUsageThreshold(1 - reserved);
-        // While writers may be paused, garbage collection runs continuously.
+        // Run garbage collection continuously whenever usage is high enough for writers to be paused.
         conf.setDiskUsageWarnThreshold(1 - (float) BookieSpace.resumeBytes(diskBytes) / diskBytes);
-        // From here on, a read-only bookie accepts entries again.
+        // Below this threshold, a read-only bookie becomes writable again.
         conf.setDiskLowWaterMarkUsageThreshold(1 - 2 * reserved);
         conf.setIsForceGCAllowWhenNoSpace(true);
-        // What a read-only bookie still writes: replayed and compacted entries, the index, and entries of recovered
-        // ledgers.
+        // A read-only bookie still writes replayed and compacted entries, the index, and entries from ledger recovery.
         conf.setMinUsableSizeForEntryLogCreation(reserve / 2);
         conf.setMinUsableSizeForIndexFileCreation(reserve / 4);
         conf.setMinUsableSizeForHighPriorityWrites(reserve / 4);
     }
 
-    /** Such bookies share a few processors with nodes. */
+    /** Keeps the thread pools small, because these bookies share a few CPUs with nodes. */
     private static void threads(ServerConfiguration conf) {
         conf.setServerNumIOThreads(1);
         conf.setNumAddWorkerThreads(1);

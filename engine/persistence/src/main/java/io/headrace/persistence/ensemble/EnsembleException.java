@@ -1,7 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
-/** A bookie or a ZooKeeper server cannot start. The message is one line for the operator and says what to do. */
+/**
+ * Thrown when a bookie or ZooKeeper server cannot start. The message is a single line for the operator and includes the
+ * remedy.
+ */
 public final class EnsembleException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

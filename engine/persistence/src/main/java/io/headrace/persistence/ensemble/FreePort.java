@@ -6,14 +6,15 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 
-/** Looks whether a port is free before a server starts there, whose own failure would be less clear. */
+/** Checks that a port is available before starting a server, to give a clearer error than the server would. */
 final class FreePort {
     private FreePort() {}
 
     /**
-     * Returns if {@code who} can listen on a port. 0 stands for any free one.
+     * Verifies that a port can be bound. Port 0 means any free port.
      *
-     * @throws EnsembleException if it cannot
+     * @param who the server name to use in the error message
+     * @throws EnsembleException if binding fails
      */
     static void check(String who, InetAddress host, int port) {
         try (ServerSocket socket = new ServerSocket()) {
@@ -22,7 +23,7 @@ final class FreePort {
         } catch (IOException e) {
             throw new EnsembleException(
                     who + " cannot listen on port " + port + " of " + host.getHostAddress() + " (" + e.getMessage()
-                            + "): stop the program that has it, or choose another port",
+                            + "); stop the process using it or choose a different port",
                     e);
         }
     }

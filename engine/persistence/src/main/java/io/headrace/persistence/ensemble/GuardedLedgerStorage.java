@@ -27,14 +27,16 @@ import org.apache.bookkeeper.stats.StatsLogger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ledger storage that does not assume that the disk still has everything written before the bookie started. BookKeeper
+ * Ledger storage that guards against data having been lost from the disk before the bookie started. BookKeeper
  * instantiates it by name.
  *
  * <ul>
- *   <li>Until a ledger is verified, a missing entry is reported as "unknown" instead of "no such entry", which would end
- *       ledger recovery. BookKeeper's limbo state does the same, but never ends if all replicas of a ledger are in it.
- *   <li>A ledger that was closed, deleted or in recovery at startup is fenced, whether or not the disk says so.
- *   <li>Garbage collection deletes a ledger only after a check that ZooKeeper has not been rolled back.
+ *   <li>Until a ledger is verified, a missing entry is reported as "unknown" instead of "no such entry", which would
+ *       end ledger recovery. BookKeeper's limbo state is similar, but is never cleared if all replicas of a ledger are
+ *       in limbo.
+ *   <li>A ledger that was closed, deleted or in recovery at startup is treated as fenced, regardless of the on-disk
+ *       state.
+ *   <li>Garbage collection deletes a ledger only after verifying that ZooKeeper has not been rolled back.
  * </ul>
  */
 public final class GuardedLedgerStorage extends DbLedgerStorage {
@@ -52,9 +54,9 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
     private boolean isMaintenanceStopped;
 
     /**
-     * Applies the metadata that was read at startup. Must be called before the bookie starts.
+     * Applies the metadata read at startup. Must be called before the bookie starts.
      *
-     * @param nextLedger the next ledger id, read before {@code ledgers}
+     * @param nextLedger the next ledger ID, read before {@code ledgers}
      */
     void guard(BookieId self, long nextLedger, List<LedgerMetadata> ledgers, BooleanSupplier deletionCheck)
             throws IOException, GeneralSecurityException {
@@ -71,12 +73,12 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
         }
     }
 
-    /** A live view of the ledgers that may lack acknowledged entries. */
+    /** Returns a live view of the ledgers that may be missing acknowledged entries. */
     Set<Long> unverified() {
         return unverified;
     }
 
-    /** A live view of the highest entry id that was added to each ledger. */
+    /** Returns a live view of the highest entry ID added to each ledger. */
     Map<Long, Long> lastEntries() {
         return lastEntries;
     }
@@ -109,7 +111,7 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
     public long addEntry(ByteBuf entry) throws IOException, BookieException {
         long ledger = entry.getLong(entry.readerIndex());
         long id = super.addEntry(entry);
-        // The last entry of a replayed journal may be torn, so replayed entries count only once they are verified.
+        // The last entry of a replayed journal may be torn, so replayed entries are recorded only after verification.
         if (isReplayed) {
             lastEntries.merge(ledger, id, Math::max);
         }
@@ -118,11 +120,11 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
 
     @Override
     public ByteBuf getEntry(long ledger, long entry) throws IOException, BookieException {
-        // A last entry that is too low is safe: recovery merely starts to read earlier.
+        // Underreporting the last entry is safe: recovery just starts reading earlier.
         if (entry == BookieProtocol.LAST_ADD_CONFIRMED) {
             return super.getEntry(ledger, entry);
         }
-        // Read first, because the entry may be repaired between the lookup and the response.
+        // Check before the lookup, because the entry may be repaired between the lookup and the response.
         boolean isUnverified = unverified.contains(ledger);
         try {
             long location = repaired.contains(ledger)
@@ -147,7 +149,7 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
     @Override
     public void deleteLedger(long ledger) throws IOException {
         if (!mayDelete.getAsBoolean()) {
-            throw new IOException("ledger " + ledger + " is kept, because ZooKeeper's data may be out of date");
+            throw new IOException("cannot delete ledger " + ledger + ": ZooKeeper metadata may be stale");
         }
         openAtStartup.remove(ledger);
         super.deleteLedger(ledger);
@@ -155,7 +157,7 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
         repaired.remove(ledger);
     }
 
-    /** Stores an entry that was copied from another bookie. It replaces a corrupt one at the next flush. */
+    /** Stores an entry copied from another bookie. It replaces any corrupt copy at the next flush. */
     void repair(long ledger, ByteBuf entry) throws Exception {
         maintain(() -> addEntry(entry));
         repaired.add(ledger);
@@ -169,15 +171,18 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
         });
     }
 
-    /** Runs disk I/O of a background thread. An interrupt during the I/O would close files that the bookie shares. */
+    /**
+     * Runs disk I/O for a background thread, blocking shutdown until it completes. An interrupt during the I/O would
+     * close files shared with the bookie.
+     */
     synchronized <T> T maintain(Callable<T> io) throws Exception {
         if (isMaintenanceStopped) {
-            throw new InterruptedException("the bookie is shutting down");
+            throw new InterruptedException("bookie is shutting down");
         }
         return io.call();
     }
 
-    /** After this call, background threads can be interrupted safely. */
+    /** Disables maintenance I/O, so that background threads can be interrupted safely. */
     synchronized void stopMaintenance() {
         isMaintenanceStopped = true;
     }

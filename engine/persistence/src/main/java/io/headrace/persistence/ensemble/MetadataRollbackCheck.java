@@ -15,11 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects a ZooKeeper that is older than the bookie's disk. The bookie would delete all newer ledgers as garbage, or mix their
- * entries with those of new ledgers that reuse the ids.
+ * Detects ZooKeeper data that is older than the bookie's on-disk data. In that state, the bookie would garbage-collect
+ * all newer ledgers, or mix their entries with those of new ledgers that reuse the IDs.
  *
- * <p>After each update of its {@link BookieRecord}, the bookie stores the record's version on disk. ZooKeeper must never
- * have a lower version, and must have allocated the id of every ledger on the disk. Blocks; thread-safe.
+ * <p>After each update of its {@link BookieRecord}, the bookie stores the record's version on disk. ZooKeeper must
+ * never have a lower version, and must have allocated the ID of every ledger on disk. Thread-safe; all methods block.
  */
 final class MetadataRollbackCheck {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataRollbackCheck.class);
@@ -35,7 +35,7 @@ final class MetadataRollbackCheck {
         this.path = BookieRecord.ROOT + "/" + bookie;
         this.directory = directory;
         this.file = directory.resolve("metadata-version");
-        // The file holds the version and its complement. A corrupt file proves nothing and is ignored.
+        // The file holds the version and its complement. A corrupt file is no evidence of a rollback, so it is ignored.
         ByteBuffer stored = ByteBuffer.wrap(Files.exists(file) ? Files.readAllBytes(file) : new byte[0]);
         this.version = stored.remaining() == Long.BYTES && stored.getInt(0) == ~stored.getInt(Integer.BYTES)
                 ? stored.getInt(0)
@@ -43,10 +43,10 @@ final class MetadataRollbackCheck {
     }
 
     /**
-     * Compares ZooKeeper with the disk.
+     * Compares the ZooKeeper data with the on-disk state.
      *
-     * @param ledgers ids of the ledgers on the disk
-     * @throws EnsembleException if ZooKeeper is older
+     * @param ledgers IDs of the ledgers on disk
+     * @throws EnsembleException if ZooKeeper has been rolled back
      */
     void verify(Iterable<Long> ledgers) throws KeeperException, InterruptedException {
         int expected = version;
@@ -57,15 +57,15 @@ final class MetadataRollbackCheck {
         metadata.sync();
         Stat stat = metadata.zooKeeper().exists(path, false);
         if ((stat == null ? -1 : stat.getVersion()) < expected) {
-            throw rolledBack("it lacks version " + expected + " of " + path);
+            throw rolledBack("version " + expected + " of " + path + " is missing");
         }
-        // BookKeeper allocates larger ids in another way.
+        // BookKeeper uses a different allocator for larger IDs.
         if (highest < Integer.MAX_VALUE && highest >= metadata.nextLedgerId()) {
-            throw rolledBack("it has not created ledger " + highest);
+            throw rolledBack("ledger ID " + highest + " has not been allocated");
         }
     }
 
-    /** Writes the bookie's record, and remembers its version. */
+    /** Writes the bookie's record to ZooKeeper and stores its version on disk. */
     void write(BookieRecord record) throws IOException, KeeperException, InterruptedException {
         verify(List.of());
         int written = metadata.put(path, record.encode());
@@ -79,15 +79,14 @@ final class MetadataRollbackCheck {
                             .array());
         } catch (IOException e) {
             // A bookie with a full disk must continue to serve reads.
-            LOG.debug("Cannot write {}", file, e);
+            LOG.debug("Failed to write {}", file, e);
         }
     }
 
     private EnsembleException rolledBack(String evidence) {
-        return new EnsembleException(
-                "ZooKeeper was wiped or restored from an older copy than the bookie's data in " + directory
-                        + " (" + evidence
-                        + "); no ledger has been deleted: start ZooKeeper with its current data, or rebuild the"
-                        + " cluster from long-term storage with empty bookies (docs/operations/disaster-recovery.md)");
+        return new EnsembleException("ZooKeeper was wiped or restored from an older copy than the bookie data in "
+                + directory + " (" + evidence
+                + "); no ledgers were deleted. Start ZooKeeper with its current data, or rebuild the"
+                + " cluster from long-term storage with empty bookies" + " (docs/operations/disaster-recovery.md)");
     }
 }

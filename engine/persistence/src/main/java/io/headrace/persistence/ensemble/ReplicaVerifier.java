@@ -31,13 +31,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies the ledgers that a bookie had when it started, and copies missing and corrupt entries from the other replicas.
+ * Verifies the ledgers that a bookie held at startup, and repairs missing or corrupt entries from the other replicas.
  *
- * <p>The metadata does not say where an open ledger ends. Its end is the first entry that the other replicas lack as well.
- * A replica that does not respond is waited for, unless it has been declared lost, or this bookie recorded the end in a clean
- * shutdown. In any case the bookie must have the last entry of its {@link BookieRecord}.
+ * <p>The metadata does not record the end of an open ledger, so the end is taken to be the first entry that is also
+ * missing from the other replicas. Verification waits for an unresponsive replica, unless that replica has been
+ * declared lost or this bookie recorded the end during a clean shutdown. In all cases, the bookie must have the last
+ * entry listed in its {@link BookieRecord}.
  *
- * <p>One background thread calls {@link #verifyAll}; the results may be read by any thread.
+ * <p>A single background thread calls {@link #verifyAll}; the results may be read from any thread.
  */
 final class ReplicaVerifier {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaVerifier.class);
@@ -65,10 +66,10 @@ final class ReplicaVerifier {
     private final Optional<BookieRecord> previous;
     private final Map<Long, Result> failed = new ConcurrentHashMap<>();
 
-    /** By ledger, the entry at which the previous attempt stopped. */
+    /** The entry ID at which the previous attempt stopped, keyed by ledger ID. */
     private final Map<Long, Long> positions = new HashMap<>();
 
-    /** Bookies that are worth asking in the current pass. */
+    /** Bookies that are considered reachable in the current pass. */
     private Set<String> reachable = new HashSet<>();
 
     private Set<String> expected = Set.of();
@@ -81,7 +82,7 @@ final class ReplicaVerifier {
         this.previous = previous;
     }
 
-    /** Returns the ledgers whose last attempt ended with the given failure. */
+    /** Returns the ledgers whose last verification attempt failed with the given result. */
     Set<Long> ledgers(Result result) {
         return failed.keySet().stream()
                 .filter(id -> failed.get(id) == result)
@@ -89,7 +90,7 @@ final class ReplicaVerifier {
                 .collect(Collectors.toSet());
     }
 
-    /** Makes one attempt at each of the given ledgers that is still unverified. */
+    /** Makes one verification attempt for each of the given ledgers that is still unverified. */
     void verifyAll(Collection<Long> ledgers) throws Exception {
         List<Long> left =
                 ledgers.stream().filter(storage.unverified()::contains).toList();
@@ -168,7 +169,8 @@ final class ReplicaVerifier {
 
         private Result checkEnd(long end, Copy others) throws Exception {
             long recorded = previous.map(record -> record.lastEntries().get(id)).orElse(-1L);
-            // An intact entry beyond the end follows one that never arrived, and so was not acknowledged to the writer.
+            // An intact entry past the end follows one that was never received, so it was not acknowledged to the
+            // writer.
             if (recorded >= end && !isIntact(recorded)) {
                 return Result.INCOMPLETE;
             }
@@ -191,7 +193,7 @@ final class ReplicaVerifier {
             try {
                 stored = storage.maintain(() -> storage.getEntry(id, entry));
             } catch (IOException | BookieException | RuntimeException e) {
-                LOG.debug("Cannot read entry {} of ledger {}", entry, id, e);
+                LOG.debug("Failed to read entry {} of ledger {}", entry, id, e);
                 return false;
             }
             try {
@@ -216,7 +218,7 @@ final class ReplicaVerifier {
                 Reply reply = read(other, entry);
                 switch (reply.code()) {
                     case BKException.Code.OK -> {
-                        // A copy with a wrong digest counts as absent: a crash can tear an unacknowledged entry.
+                        // Treat a digest mismatch as an absent entry: a crash can tear an unacknowledged entry.
                         ByteBuf bytes = reply.entry();
                         if (matchesDigest(entry, bytes)) {
                             storage.repair(id, bytes);

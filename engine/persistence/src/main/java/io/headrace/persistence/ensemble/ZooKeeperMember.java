@@ -21,8 +21,8 @@ import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.QuorumPeerMain;
 
 /**
- * A server of a ZooKeeper ensemble, in a process of its own. Every write is synced to disk before it is acknowledged
- * (ZooKeeper's default). It runs until the process ends, which is safe at any time.
+ * Runs a ZooKeeper server in a dedicated process. Every write is synced to disk before it is acknowledged (ZooKeeper's
+ * default). The server runs until the process exits, which is safe at any time.
  */
 public final class ZooKeeperMember {
     private static final int TICK_MILLIS = 1_000;
@@ -31,15 +31,15 @@ public final class ZooKeeperMember {
     private ZooKeeperMember() {}
 
     /**
-     * Starts a server; returns when it listens, with or without a majority of the others.
+     * Starts a server and blocks until it is listening, without waiting for a quorum.
      *
-     * @param directory where it keeps everything
-     * @param host address that its clients connect to
-     * @param port for clients
-     * @param id number of this server
-     * @param servers all servers of the ensemble by their numbers, each as {@code host:port:port}
-     * @param certificate of the server, which then encrypts, and refuses clients and peers without one
-     * @param onFailure called from a thread of its own if it ends by itself
+     * @param directory the data directory
+     * @param host the bind address for client connections
+     * @param port the client port
+     * @param id this server's ID
+     * @param servers all servers in the ensemble as {@code host:port:port}, keyed by ID
+     * @param certificate the server's certificate; if present, mutual TLS is required for clients and peers
+     * @param onFailure called on the server thread if the server stops unexpectedly
      */
     public static void start(
             Path directory,
@@ -50,7 +50,7 @@ public final class ZooKeeperMember {
             Optional<ProcessCertificate> certificate,
             Consumer<String> onFailure)
             throws InterruptedException {
-        // Otherwise another program there would be mistaken for this server when it is awaited.
+        // Otherwise the readiness check could mistake another process on the port for this server.
         FreePort.check("ZooKeeper", host, port);
         Properties properties = new Properties();
         properties.setProperty("tickTime", Integer.toString(TICK_MILLIS));
@@ -65,7 +65,7 @@ public final class ZooKeeperMember {
         properties.setProperty("autopurge.purgeInterval", "1");
         properties.setProperty("maxClientCnxns", "1000");
         if (servers.size() > 1) {
-            // One alone runs without elections.
+            // A single server runs in standalone mode, without leader election.
             servers.forEach((number, address) -> properties.setProperty("server." + number, address));
         }
         QuorumPeerConfig config = new QuorumPeerConfig();
@@ -74,9 +74,10 @@ public final class ZooKeeperMember {
             Files.writeString(directory.resolve("myid"), id + "\n", StandardCharsets.UTF_8);
             config.parseProperties(properties);
         } catch (IOException | QuorumPeerConfig.ConfigException e) {
-            throw new EnsembleException("ZooKeeper cannot start in " + directory + ": " + e.getMessage(), e);
+            throw new EnsembleException("failed to start ZooKeeper in " + directory + ": " + e.getMessage(), e);
         }
-        // Deletes old snapshots and logs. ZooKeeper starts it by itself only if it reads its settings from a file.
+        // Purge old snapshots and logs. ZooKeeper starts this task automatically only when it is configured from a
+        // file.
         new DatadirCleanupManager(
                         config.getDataDir(),
                         config.getDataLogDir(),
@@ -97,9 +98,9 @@ public final class ZooKeeperMember {
                 alone.readFrom(config);
                 new ZooKeeperServerMain().runFromConfig(alone);
             }
-            onFailure.accept("ZooKeeper has ended");
+            onFailure.accept("ZooKeeper stopped unexpectedly");
         } catch (Exception e) {
-            onFailure.accept("ZooKeeper has stopped after an error: " + e);
+            onFailure.accept("ZooKeeper stopped due to an error: " + e);
         }
     }
 
@@ -113,6 +114,6 @@ public final class ZooKeeperMember {
             }
         }
         throw new EnsembleException(
-                "ZooKeeper could not listen on port " + port + " of " + host.getHostAddress() + ", see the log above");
+                "ZooKeeper failed to listen on " + host.getHostAddress() + ":" + port + "; see the log above");
     }
 }

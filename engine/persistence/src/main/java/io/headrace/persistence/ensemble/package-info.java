@@ -1,18 +1,17 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Members of a cluster's ensembles, each in a process of its own: bookies and ZooKeeper servers. They run on threads of
- * their own. Starting and stopping block, so never do that on an event loop. Nothing here knows what a partition is.
+ * Runs a cluster's bookies and ZooKeeper servers, each in a separate process. The servers manage their own threads.
+ * Starting and stopping block and must not be done on an event loop. This package is independent of partitions.
  *
- * <p>They are BookKeeper's and ZooKeeper's own, with settings for small machines
- * ({@code BookieSettings}). A bookie's storage is {@code DbLedgerStorage}, which syncs entries before it writes their
- * index. So nothing that was acknowledged is lost if all bookies are killed at once: {@code KilledBookiesTest} does
- * that.
+ * <p>The servers are stock BookKeeper and ZooKeeper, configured for small machines ({@code BookieSettings}). Bookies
+ * use {@code DbLedgerStorage}, which syncs entries before indexing them, so no acknowledged data is lost even if all
+ * bookies are killed simultaneously. {@code KilledBookiesTest} verifies this.
  *
- * <p>A bookie does not trust its disk after a restart. {@code GuardedLedgerStorage} withholds "no such entry" until
- * {@code ReplicaVerifier} has compared a ledger with its other replicas, and {@code MetadataRollbackCheck} keeps garbage
- * collection from acting on an outdated ZooKeeper. {@code BookieIntegrity} owns their threads. {@code AutoRecoverySupervisor}
- * restores the replicas of other bookies that are lost.
+ * <p>A bookie's disk is treated as untrusted after a restart. {@code GuardedLedgerStorage} suppresses "no such entry"
+ * responses until {@code ReplicaVerifier} has compared the ledger with its other replicas, and
+ * {@code MetadataRollbackCheck} prevents garbage collection based on stale ZooKeeper data. {@code BookieIntegrity} owns
+ * their threads. {@code AutoRecoverySupervisor} re-replicates the ledgers of lost bookies.
  */
 @NullMarked
 package io.headrace.persistence.ensemble;

@@ -4,8 +4,8 @@ package io.headrace.persistence.journal;
 import java.io.IOException;
 
 /**
- * A file does not have what was written and synced: the disk, or somebody, has changed it. The message says which file, where,
- * and what to do.
+ * Thrown when a journal file no longer contains the data that was written and synced, due to a disk fault or external
+ * modification. The message includes the file, the position and the remedy.
  */
 public final class DamagedException extends IOException {
     private static final long serialVersionUID = 1L;

@@ -7,34 +7,34 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Header of an entry in a journal file; the package's documentation has the layout.
+ * The header of a journal entry. See the package documentation for the layout.
  *
- * @param checksum CRC32C of all that follows it in the entry
- * @param tag of the file that it was written to: see {@link JournalFormat#tag}
- * @param synced byte up to which that file had been synced when this was written
- * @param epoch owner of the partition
- * @param frame number of the frame
- * @param length of what follows this header, in bytes
- * @param partition name of the partition; empty for an index
+ * @param checksum the CRC32C of the rest of the entry
+ * @param tag the tag of the containing file; see {@link JournalFormat#tag}
+ * @param synced the offset up to which the file had been synced when the entry was written
+ * @param epoch the partition owner's epoch
+ * @param frame the frame number
+ * @param length the payload length in bytes
+ * @param partition the partition name, or empty for an index entry
  */
 record EntryHeader(int checksum, long tag, long synced, long epoch, long frame, int length, String partition) {
     static final int MAGIC = 'H' << 24 | 'R' << 16 | 'J' << 8 | 'E';
 
-    /** Longest name of a partition. */
+    /** Maximum partition name length. */
     static final int MAX_NAME = 127;
 
     private static final int CHECKED_FROM = 2 * Integer.BYTES;
     private static final int FIXED_BYTES = CHECKED_FROM + 4 * Long.BYTES + Integer.BYTES + 1;
 
-    /** No header is longer. */
+    /** Maximum header size. */
     static final int MAX_BYTES = FIXED_BYTES + MAX_NAME;
 
-    /** Length of a header with this name. */
+    /** Returns the header size for the given partition name. */
     static int bytes(String partition) {
         return FIXED_BYTES + partition.length();
     }
 
-    /** Puts a header into {@code header} and sets its limit behind it. */
+    /** Encodes a header into {@code header} and sets the buffer's limit to the end of it. */
     static void put(
             ByteBuffer header, long tag, long synced, long epoch, long frame, String partition, ByteBuffer payload) {
         int start = header.position();
@@ -46,7 +46,10 @@ record EntryHeader(int checksum, long tag, long synced, long epoch, long frame, 
         header.putInt(start + Integer.BYTES, checksum(header, payload));
     }
 
-    /** Decodes the header that begins at the position of {@code bytes}; null if there is none, or one of another file. */
+    /**
+     * Decodes the header at the current position of {@code bytes}. Returns null if it is invalid or belongs to a
+     * different file.
+     */
     static @Nullable EntryHeader of(ByteBuffer bytes, long tag) {
         ByteBuffer header = bytes.slice();
         if (header.remaining() < FIXED_BYTES || header.getInt() != MAGIC) {
@@ -68,7 +71,7 @@ record EntryHeader(int checksum, long tag, long synced, long epoch, long frame, 
                 checksum, writtenTo, synced, epoch, frame, length, new String(partition, StandardCharsets.US_ASCII));
     }
 
-    /** Length of this header. */
+    /** Returns the encoded size of this header. */
     int bytes() {
         return bytes(partition);
     }
@@ -77,7 +80,7 @@ record EntryHeader(int checksum, long tag, long synced, long epoch, long frame, 
         return partition.isEmpty();
     }
 
-    /** Whether the entry that begins at the position of {@code bytes}, with this header, is as it was written. */
+    /** Returns whether the entry at the current position of {@code bytes} matches this header's checksum. */
     boolean isOf(ByteBuffer bytes) {
         ByteBuffer header = bytes.slice(bytes.position(), bytes());
         return checksum == checksum(header, bytes.slice(bytes.position() + bytes(), length));

@@ -6,12 +6,12 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Header of a journal file; the package's documentation has the layout.
+ * The header of a journal file. See the package documentation for the layout.
  *
- * @param journal identity of the journal
- * @param file number of the file
- * @param before number of the file before; 0 if this is the first one
- * @param end byte at which the entries of that file end
+ * @param journal the journal identity
+ * @param file the file number
+ * @param before the previous file's number, or 0 for the first file
+ * @param end the offset at which the previous file's entries end
  */
 record FileHeader(long journal, long file, long before, long end) {
     private static final int MAGIC = 'H' << 24 | 'R' << 16 | 'J' << 8 | 'F';
@@ -25,7 +25,7 @@ record FileHeader(long journal, long file, long before, long end) {
         into.putInt(start + Integer.BYTES, checksum(into, start));
     }
 
-    /** Decodes what begins at the position of {@code bytes}; null if that is no whole header. */
+    /** Decodes the header at the current position of {@code bytes}. Returns null if it is incomplete or invalid. */
     static @Nullable FileHeader of(ByteBuffer bytes) {
         int start = bytes.position();
         if (bytes.remaining() < BYTES

@@ -8,11 +8,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The index behind the last frame of a journal file: where the frames of each partition are. */
+/**
+ * Reads and writes the index that follows the last frame in a journal file and lists each partition's frame positions.
+ */
 final class FileIndex {
     private FileIndex() {}
 
-    /** Writes an index, without a sync. */
+    /** Writes an index without syncing it. */
     static void write(JournalFile file, long position, List<NamedRun> runs) throws IOException {
         int size = runs.stream()
                 .mapToInt(named -> 1 + named.partition().length() + named.run().indexBytes())
@@ -28,7 +30,7 @@ final class FileIndex {
         file.channel().write(new ByteBuffer[] {header, payload}, position);
     }
 
-    /** Reads the index at a position; null if there is none, or it is damaged. */
+    /** Reads the index at the given position. Returns null if it is missing or corrupt. */
     static @Nullable List<NamedRun> read(JournalFile file, long position) throws IOException {
         ByteBuffer header = ByteBuffer.allocate(EntryHeader.MAX_BYTES);
         file.channel().read(header, position);

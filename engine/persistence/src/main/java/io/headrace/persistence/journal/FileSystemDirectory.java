@@ -14,11 +14,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** A directory of the file system. */
+/** A {@link JournalDirectory} backed by the local file system. */
 final class FileSystemDirectory implements JournalDirectory {
     private final Path path;
 
-    /** Creates the directory if there is none. */
+    /** Creates the directory if it does not exist. */
     FileSystemDirectory(Path path) throws IOException {
         this.path = Files.createDirectories(path);
     }
@@ -78,7 +78,7 @@ final class FileSystemDirectory implements JournalDirectory {
         public void read(ByteBuffer target, long position) throws IOException {
             int from = target.position();
             while (target.hasRemaining() && file.read(target, position + target.position() - from) >= 0) {
-                // Goes on until the target is full or the file ends.
+                // Keep reading until the target is full or EOF is reached.
             }
         }
 

@@ -7,14 +7,14 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the frames of one partition are. The writer adds frames, a background thread removes them, and any thread may look
- * them up.
+ * Maps a partition's frame numbers to journal positions. The writer thread adds frames, the background thread removes
+ * them, and any thread may look them up.
  */
 final class FrameIndex {
-    /** While frames are copied, those that are not yet are only in the run that is copied from. So runs may overlap. */
+    /** Runs may overlap, because a source run is retained until all of its frames have been copied. */
     private final ConcurrentSkipListMap<Key, FrameRun> runs = new ConcurrentSkipListMap<>();
 
-    /** After a kill, frames that were being copied are copied once more: so one file may have them twice. */
+    /** Includes the position because one file may contain a frame twice: a copy interrupted by a kill is repeated. */
     private record Key(long firstFrame, long file, long position) implements Comparable<Key> {
         static Key of(FrameRun run) {
             return new Key(run.firstFrame(), run.file().number(), run.position(run.firstFrame()));
@@ -33,7 +33,7 @@ final class FrameIndex {
         runs.put(Key.of(run), run);
     }
 
-    /** The run that has a frame; null if none does. */
+    /** Returns the run that contains the frame, or null if not found. */
     @Nullable
     FrameRun find(long frame) {
         Map.Entry<Key, FrameRun> entry = runs.floorEntry(new Key(frame, Long.MAX_VALUE, 0));
@@ -43,7 +43,7 @@ final class FrameIndex {
         return entry == null ? null : entry.getValue();
     }
 
-    /** The first frame from {@code frame} on that is nowhere. */
+    /** Returns the first missing frame number at or after {@code frame}. */
     long firstMissing(long frame) {
         long next = frame;
         for (FrameRun run = find(next); run != null; run = find(next)) {
@@ -52,12 +52,12 @@ final class FrameIndex {
         return next;
     }
 
-    /** Number after the newest frame; 0 if there is none. */
+    /** Returns the highest frame number plus one, or 0 if the index is empty. */
     long end() {
         return runs.values().stream().mapToLong(FrameRun::end).max().orElse(0);
     }
 
-    /** Removes the runs that have no frame from {@code first} on, and to which none will be added. */
+    /** Removes the runs in completed files that contain only frames below {@code first}. */
     void removeBelow(long first) {
         Iterator<FrameRun> all = runs.headMap(new Key(first, 0, 0)).values().iterator();
         while (all.hasNext()) {
@@ -69,19 +69,19 @@ final class FrameIndex {
         }
     }
 
-    /** Removes a run whose frames are elsewhere, too. */
+    /** Removes a run whose frames have been copied elsewhere. */
     void remove(FrameRun run) {
         if (runs.remove(Key.of(run), run)) {
             run.file().unused();
         }
     }
 
-    /** The runs in one file. */
+    /** Returns the runs in the given file. */
     Iterable<FrameRun> in(JournalFile file) {
         return runs.values().stream().filter(run -> run.file() == file).toList();
     }
 
-    /** The first frame that is in none of the files before {@code file}. */
+    /** Returns the first frame number that follows all frames in files older than {@code file}. */
     long firstFrameFrom(long file) {
         return runs.values().stream()
                 .filter(run -> run.file().number() < file)

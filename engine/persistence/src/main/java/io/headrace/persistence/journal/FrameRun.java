@@ -8,17 +8,17 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Where some frames of a partition are that follow each other in one journal file. One thread adds frames; any thread may look
- * them up meanwhile.
+ * The positions of consecutive frames of one partition within a journal file. A single thread adds frames; any thread
+ * may look them up concurrently.
  */
 final class FrameRun {
     private final JournalFile file;
     private final long firstFrame;
 
-    /** For each frame the sector where its entry begins, above its length. */
+    /** One element per frame: the entry's start sector in the high 32 bits and the frame length in the low 32 bits. */
     private volatile long[] places;
 
-    /** Written after the place of a frame, so whoever reads it sees that place. */
+    /** Written after the array element, to publish it safely to readers. */
     private volatile int count;
 
     FrameRun(JournalFile file, long firstFrame) {
@@ -40,7 +40,7 @@ final class FrameRun {
         return firstFrame;
     }
 
-    /** Number after the last frame. */
+    /** Returns the last frame number plus one. */
     long end() {
         return firstFrame + count;
     }
@@ -52,8 +52,8 @@ final class FrameRun {
     /**
      * Adds the next frame.
      *
-     * @param position where its entry begins
-     * @param length of the frame, in bytes
+     * @param position the file offset of its entry
+     * @param length the frame length in bytes
      */
     void add(long position, int length) {
         int index = count;
@@ -66,12 +66,12 @@ final class FrameRun {
         count = index + 1;
     }
 
-    /** Where the entry of a frame begins. */
+    /** Returns the file offset of a frame's entry. */
     long position(long frame) {
         return (place(frame) >>> Integer.SIZE) * JournalFile.SECTOR_BYTES;
     }
 
-    /** Length of a frame, in bytes. */
+    /** Returns the length of a frame in bytes. */
     int length(long frame) {
         return (int) place(frame);
     }
@@ -81,15 +81,15 @@ final class FrameRun {
     }
 
     /**
-     * Reads a frame back; the caller releases it.
+     * Reads a frame. The caller must release the buffer.
      *
-     * @throws DamagedException if it is not as it was written
+     * @throws DamagedException if the frame is corrupt
      */
     ByteBuf read(String partition, long frame, ByteBufAllocator allocator) throws IOException {
         return file.read(partition, frame, position(frame), length(frame), allocator);
     }
 
-    /** Bytes that the entries of the frames from {@code frame} on take in a file: whole sectors. */
+    /** Returns the on-disk size of the entries starting at {@code frame}, each rounded up to whole sectors. */
     long bytesFrom(String partition, long frame) {
         long bytes = 0;
         for (long each = Math.max(frame, firstFrame); each < end(); each++) {
@@ -98,7 +98,7 @@ final class FrameRun {
         return bytes;
     }
 
-    /** Size of what {@link #put} writes. */
+    /** Returns the number of bytes written by {@link #put}. */
     int indexBytes() {
         return Long.BYTES + Integer.BYTES + count * Long.BYTES;
     }
@@ -110,7 +110,7 @@ final class FrameRun {
         }
     }
 
-    /** Reads what {@link #put} has written. */
+    /** Decodes a run written by {@link #put}. */
     static FrameRun of(JournalFile file, ByteBuffer index) {
         long firstFrame = index.getLong();
         int count = index.getInt();

@@ -19,74 +19,74 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes frames of all partitions into one file after the other. One thread adds frames and writes them; another one
- * may run a {@link Sync} meanwhile. After a failure nothing may be written any more, because the system reports a failed sync only
- * once, and afterwards takes the lost pages for written.
+ * Writes the frames of all partitions to a sequence of files. One thread adds and writes frames, while another may run
+ * a {@link Sync} concurrently. No writes are allowed after a failure, because the OS reports a failed sync only once
+ * and then marks the lost pages as clean.
  *
- * <p>Blocks are allocated before they are written: they are left from a former use, or filled with zeros a little ahead. So a
- * sync need not update the file system's metadata, and takes half the time. Large writes extend the file themselves: there the
- * metadata cost less than the zeros. Whole pages are written, so that the system need not read back a page that has left its
- * page cache.
+ * <p>Blocks are preallocated, either by reusing a file or by zero-filling ahead of the write position. A sync then
+ * needs no file system metadata update and takes half the time. Large writes extend the file directly, because the
+ * metadata update is cheaper than zero-filling. Writes are padded to whole pages, so that the OS does not have to read
+ * back pages evicted from the page cache.
  */
 final class Journal {
     private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
 
-    /** Frames that are written together at most: the system takes about a thousand buffers at once. */
+    /** Maximum frames per write. The OS limits a gathering write to about a thousand buffers. */
     static final int MAX_FRAMES = 256;
 
     private static final int PAGE_BYTES = 4_096;
     private static final int AHEAD_BYTES = 1 << 20;
 
-    /** Writes of this size and more do not need allocated blocks. */
+    /** Writes of at least this size skip preallocation. */
     private static final int LARGE_BYTES = 256 << 10;
 
     private final JournalDirectory directory;
     private final JournalFormat format;
     private final long fileBytes;
 
-    /** All files with frames, by their numbers. A background thread removes those that are not needed. */
+    /** All files that contain frames, keyed by file number. The background thread removes obsolete files. */
     private final ConcurrentSkipListMap<Long, JournalFile> files = new ConcurrentSkipListMap<>();
 
-    /** Names of files to write over. */
+    /** Names of the files available for reuse. */
     private final ConcurrentLinkedQueue<String> spares = new ConcurrentLinkedQueue<>();
 
     private final ByteBuffer headers = ByteBuffer.allocateDirect(MAX_FRAMES * EntryHeader.MAX_BYTES);
     private final ByteBuffer zeros = ByteBuffer.allocateDirect(64 << 10);
 
-    // The file that is being written.
+    // State of the current file.
     private @Nullable JournalFile file;
     private final List<NamedRun> runs = new ArrayList<>();
 
-    /** The newest run of each partition in this file. */
+    /** Each partition's latest run in the current file. */
     private final Map<FrameIndex, FrameRun> newestRuns = new HashMap<>();
 
     private long size;
     private long synced;
     private long end;
 
-    /** The frames that have been written, but not synced. */
+    /** Frames that have been written but not yet synced. */
     private final Deque<Added> unsynced = new ArrayDeque<>();
 
-    // The frames that have been added since the last write.
+    // Frames added since the last write.
     private final List<Added> added = new ArrayList<>();
     private final List<ByteBuffer> buffers = new ArrayList<>();
     private long addedEnd;
 
-    // The file before.
+    // State of the previous file.
     private long lastFile;
     private long lastEnd;
 
-    /** Number of the newest file that has ever been begun. */
+    /** The highest file number used so far. */
     private long newest;
 
     private record Added(String partition, FrameIndex index, long frame, long position, int length) {}
 
     /**
-     * Begins behind what was there before.
+     * Creates a journal that continues after the existing files.
      *
-     * @param before the complete files, oldest first
-     * @param end byte at which the last of them ends
-     * @param number of the newest file that has ever been begun; 0 if none was
+     * @param before the completed files, oldest first
+     * @param end the end offset of the last completed file
+     * @param number the highest file number used so far, or 0 for a new journal
      */
     Journal(
             JournalDirectory directory,
@@ -114,27 +114,27 @@ final class Journal {
         return spares;
     }
 
-    /** Size at which a file ends. */
+    /** Returns the file rollover size in bytes. */
     long fileBytes() {
         return fileBytes;
     }
 
-    /** Number of the newest file. */
+    /** Returns the number of the newest file. */
     long newestFile() {
         return newest;
     }
 
-    /** Whether a frame of this length can be added now. It always can when all frames before it are durable. */
+    /** Returns whether a frame of the given length can be added now. Always true if all previous frames are durable. */
     boolean hasRoom(int length) {
         return (added.isEmpty() && unsynced.isEmpty())
                 || (added.size() < MAX_FRAMES && addedEnd + EntryHeader.MAX_BYTES + length <= fileBytes);
     }
 
     /**
-     * Adds a frame to what the next {@link #write} writes; only if there {@linkplain #hasRoom is room}.
+     * Adds a frame to the next {@link #write}. The caller must check {@link #hasRoom} first.
      *
-     * @param frame its number; the one after that of the partition's last frame, unless frames are copied
-     * @param bytes must stay as they are until then
+     * @param frame the frame number, which must follow the partition's last frame unless this is a copy
+     * @param bytes the frame content, which must not be modified until it has been written
      */
     void add(String partition, FrameIndex index, long epoch, long frame, ByteBuf bytes) throws IOException {
         int length = bytes.readableBytes();
@@ -163,7 +163,7 @@ final class Journal {
         added.add(new Added(partition, index, frame, position, length));
     }
 
-    /** Writes and syncs what has been added. Then all frames are durable, and can be read. */
+    /** Writes and syncs the added frames, making all frames durable and readable. */
     void commit() throws IOException {
         write();
         if (!unsynced.isEmpty()) {
@@ -173,7 +173,7 @@ final class Journal {
         }
     }
 
-    /** Writes what has been added. It is not durable yet. */
+    /** Writes the added frames without syncing them. */
     void write() throws IOException {
         if (added.isEmpty()) {
             return;
@@ -191,24 +191,27 @@ final class Journal {
         added.clear();
     }
 
-    /** Size of the frames that have been written, but not synced. */
+    /** Returns the number of bytes written but not yet synced. */
     long unsyncedBytes() {
         return unsynced.isEmpty() ? 0 : end - unsynced.getFirst().position();
     }
 
-    /** Makes a file durable up to a byte. It may run on any thread, but only one at a time: only one would hear of a failure. */
+    /**
+     * Syncs a file up to an offset. May run on any thread, but syncs must not overlap, because only one of them would
+     * observe a failure.
+     */
     record Sync(JournalChannel channel, long end) {
         void run() throws IOException {
             channel.sync();
         }
     }
 
-    /** The sync of all frames that have been written so far. */
+    /** Returns a sync that covers all frames written so far. */
     Sync nextSync() {
         return new Sync(current().channel(), end);
     }
 
-    /** A sync has succeeded: its frames can be read. Those that were written meanwhile need the next one. */
+    /** Makes the frames covered by a successful sync readable. Frames written during the sync require another one. */
     void synced(Sync sync) {
         synced = sync.end();
         while (!unsynced.isEmpty() && unsynced.getFirst().position() < synced) {
@@ -231,7 +234,7 @@ final class Journal {
 
     private JournalFile current() {
         if (file == null) {
-            throw new IllegalStateException("no journal file has been begun");
+            throw new IllegalStateException("no journal file is open");
         }
         return file;
     }
@@ -240,7 +243,7 @@ final class Journal {
         return zeros.slice(0, length);
     }
 
-    /** Begins the next file. The header is synced with the first frames. */
+    /** Starts the next file. Its header is synced together with the first frames. */
     private void begin() throws IOException {
         long number = ++newest;
         String name = JournalFile.name(number);
@@ -263,7 +266,7 @@ final class Journal {
         synced = 0;
     }
 
-    /** Allocates blocks up to a position. */
+    /** Preallocates blocks up to the given position. */
     private void allocate(JournalChannel channel, long to) throws IOException {
         if (to > size) {
             long filled = Math.max(to, Math.min(fileBytes, JournalFile.roundUp(to, AHEAD_BYTES)));
@@ -276,9 +279,7 @@ final class Journal {
         }
     }
 
-    /**
-     * Ends a file with an index. That need not be synced: without it, the next start reads the whole file.
-     */
+    /** Completes a file by appending its index. No sync is needed: if the index is lost, recovery scans the file. */
     private void complete(JournalFile last) throws IOException {
         FileIndex.write(last, end, runs);
         lastFile = last.number();
@@ -289,13 +290,13 @@ final class Journal {
         last.completed();
     }
 
-    /** Lets go of all files. */
+    /** Closes all files. */
     void close() {
         for (JournalFile each : files.values()) {
             try {
                 each.channel().close();
             } catch (IOException e) {
-                LOG.debug("{} was not closed; what was acknowledged is safe", each, e);
+                LOG.debug("Failed to close {}; acknowledged data is not affected", each, e);
             }
         }
     }

@@ -18,37 +18,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Frees files of the journal, the oldest first. All of it runs on the background thread, which may block.
+ * Frees journal files, oldest first. Runs on the background thread, which may block.
  *
- * <p>When there is more than the budget allows, it says which frames are in the way, and copies what quiet partitions need of
- * them if that is little compared with what becomes free. An oldest file of which little is needed is copied earlier;
- * for a partition that is not quiet only if as little is needed of the next one.
+ * <p>When the journal exceeds its budget, the cleaner signals owners which frames to move. It also copies the live
+ * frames of idle partitions forward if they are small relative to the space freed. If the oldest file is mostly
+ * obsolete, it is copied earlier; for an active partition, this happens only if the next file is mostly obsolete too.
  *
- * <p>When the journal is nearly full, and for as long as it would soon be full again, data may not stay in it: owners move it
- * while it is in memory. Later they would have to read it back.
+ * <p>Once the journal is nearly full, and as long as the write rate would soon fill it again, owners move new data
+ * while it is still in memory, to avoid reading it back later.
  */
 final class JournalCleaner {
     private static final Logger LOG = LoggerFactory.getLogger(JournalCleaner.class);
 
-    /** A file is copied if at most this part of it, or of the whole journal, is needed. */
+    /** A file is copied if at most 1/n of the file, or of the whole journal, is live. */
     private static final int NEEDED_PART = 4;
 
-    /** With more than the budget, a further part of it is reclaimed, so that this need not begin again at once. */
+    /**
+     * When the budget is exceeded, an extra 1/n of it is reclaimed, so that cleaning is not triggered again
+     * immediately.
+     */
     private static final int HEADROOM = 16;
 
-    /** A partition that has not truncated its log since so many files were begun is quiet. */
+    /** A partition is considered idle after this many file rollovers without a log truncation. */
     private static final int QUIET_FILES = 2;
 
-    /** An oldest file of which little is needed is copied from this part of the budget on, in sixteenths. */
+    /** Budget usage, in sixteenths, above which a mostly obsolete oldest file is copied. */
     private static final int MOSTLY_FULL = 12;
 
-    /** Data may not stay from this part of the budget on, in sixteenths. */
+    /** Budget usage, in sixteenths, above which new data must be moved promptly. */
     private static final int NEARLY_FULL = 14;
 
-    /** Data may stay again when the journal would take longer than this to fill. */
+    /** New data may remain in the journal again once the projected time to fill it exceeds this value. */
     private static final long SOON_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-    /** Frames in flight while copying. */
+    /** Maximum frames in flight while copying. */
     private static final int COPIED_AT_ONCE = 8;
 
     private final JournalDirectory directory;
@@ -62,21 +65,21 @@ final class JournalCleaner {
     private volatile long bytes;
     private volatile Space space = Space.ENOUGH;
 
-    /** Whether the journal was nearly full, and has been written to fast ever since. */
+    /** Whether the journal became nearly full and the write rate has remained high since. */
     private volatile boolean isFilling;
 
-    /** When the newest file was begun. */
+    /** Time of the last file rollover. */
     private volatile long begunNanos;
 
     private long newestFile;
 
-    /** On the reader's thread. */
+    /** Accessed only on the reader thread. */
     private boolean isStuck;
 
     /**
-     * @param reader runs all reads of frames, so a file is not taken from a read under way
-     * @param nanoClock as {@link System#nanoTime}
-     * @param onFailure told if a sync fails
+     * @param reader the executor for all frame reads; files are freed on it to avoid racing with a read
+     * @param nanoClock a time source such as {@link System#nanoTime}
+     * @param onFailure notified if a sync fails
      */
     JournalCleaner(
             JournalDirectory directory,
@@ -97,12 +100,12 @@ final class JournalCleaner {
         this.onFailure = onFailure;
     }
 
-    /** Size of all files with frames, in bytes, a moment ago. */
+    /** Returns the total size of the files that contain frames, in bytes, as of the last cleaning pass. */
     long bytes() {
         return bytes;
     }
 
-    /** Says how short of space the disk is. Returns whether the journal is to be cleaned for that. May be called from any thread. */
+    /** Updates the disk space status and returns whether a cleaning pass is required. Thread-safe. */
     boolean spaceIs(Space now) {
         Space before = space;
         space = now;
@@ -110,46 +113,46 @@ final class JournalCleaner {
     }
 
     /**
-     * Frees what can be freed, and sees to it that more can be if there is too much. It copies and deletes one file at most, because
-     * changes of descriptors wait meanwhile.
+     * Frees obsolete files and, if the journal is too large, starts reclaiming more. Copies and deletes at most one
+     * file per call, because descriptor updates share this thread.
      *
-     * @return whether it is to be called again when the reader's thread has made spare files of the freed ones
+     * @return whether to run again after the reader thread has turned the freed files into spares
      */
     boolean clean() {
         try {
             boolean hasFreed = removeUnneeded();
             if (isReclaiming() || bytes > budgetBytes / 16 * MOSTLY_FULL) {
-                // A few frames may be all that keeps many files, and those must not count as data that fills the
-                // journal.
+                // A few live frames can pin many files, which must not count towards journal usage.
                 copyOldest();
                 hasFreed |= removeUnneeded();
             }
             look();
             long excess = bytes - budgetBytes;
             if (isReclaiming()) {
-                // Below the budget one file at a time: what moves takes room on the disk before its file is freed.
+                // Below the budget, reclaim one file at a time: moved data uses additional disk space until its file is
+                // freed.
                 reclaimBelow(firstKept(excess > 0 ? excess + budgetBytes / HEADROOM : 1));
             } else {
                 partitions.forEach(partition -> partition.reclaimBelow(0));
             }
             return deleteSpare(space == Space.ENOUGH ? Math.max(0, -excess) : 0) || hasFreed;
         } catch (IOException | LogException e) {
-            LOG.warn("The journal in {} could not be cleaned, will try again", directory, e);
+            LOG.warn("Failed to clean the journal in {}, will retry", directory, e);
             return false;
         }
     }
 
-    /** Whether room is wanted now. */
+    /** Returns whether space must be reclaimed now. */
     private boolean isReclaiming() {
         return bytes > budgetBytes || space == Space.RECLAIM;
     }
 
-    /** Whether new data should not stay, because the journal is or would soon be full. May be called from any thread. */
+    /** Returns whether new data should be moved promptly because the journal is full or filling up. Thread-safe. */
     boolean isFilling() {
         return isFilling && isFast();
     }
 
-    /** Whether the newest file was begun so lately that the journal would soon be full at this pace. */
+    /** Returns whether the journal would soon be full at the write rate implied by the last rollover. */
     private boolean isFast() {
         return nanoClock.getAsLong() - begunNanos < SOON_NANOS / Math.max(1, budgetBytes / journal.fileBytes());
     }
@@ -163,7 +166,7 @@ final class JournalCleaner {
         isFilling |= bytes > budgetBytes / 16 * NEARLY_FULL;
     }
 
-    /** Returns whether there was such a file. */
+    /** Removes obsolete files and returns whether any were removed. */
     private boolean removeUnneeded() throws IOException {
         for (JournaledPartition partition : partitions) {
             partition.frames().removeBelow(partition.descriptor().firstFrame());
@@ -183,13 +186,16 @@ final class JournalCleaner {
         return hasFreed;
     }
 
-    /** Makes a file a spare one, or deletes it. Called on the reader's thread, when nobody reads from the file any more. */
+    /**
+     * Turns a file into a spare or deletes it. Runs on the reader thread, after all reads from the file have completed.
+     */
     private void free(JournalFile file) {
         if (isStuck) {
             return;
         }
         try {
-            // One from the time of a larger budget would be written in part only, and then be copied for looking empty.
+            // An oversized file from a previous, larger budget would be only partly reused, appear mostly obsolete, and
+            // be copied needlessly.
             boolean isTooLarge = file.channel().size() > journal.fileBytes() / 4 * 5;
             file.channel().close();
             String spare = JournalFile.spareName(file.number());
@@ -201,15 +207,15 @@ final class JournalCleaner {
             }
         } catch (SyncFailedException e) {
             isStuck = true;
-            onFailure.accept(file + " cannot be renamed: " + e);
+            onFailure.accept("failed to rename " + file + ": " + e);
         } catch (IOException e) {
-            // Later files have to stay as well: a start would miss them between this one and the rest.
+            // Keep all later files too: otherwise recovery would find a gap in the file sequence.
             isStuck = true;
-            LOG.warn("{} cannot be freed: no space will be freed until the next start", file, e);
+            LOG.warn("Failed to free {}; no more journal space will be freed until restart", file, e);
         }
     }
 
-    /** The first file that may stay if the oldest ones with so many bytes go. */
+    /** Returns the number of the first file that remains after freeing {@code excess} bytes, oldest files first. */
     private long firstKept(long excess) throws IOException {
         long freed = 0;
         long kept = 0;
@@ -229,7 +235,10 @@ final class JournalCleaner {
         }
     }
 
-    /** Copies what is needed of the oldest file to the newest one, if that is little, or room is wanted and little of all is needed. */
+    /**
+     * Copies the oldest file's live frames to the newest file if it is mostly obsolete, or if space must be reclaimed
+     * and the journal as a whole is mostly obsolete.
+     */
     private void copyOldest() throws IOException {
         Map.Entry<Long, JournalFile> oldest = journal.files().firstEntry();
         if (oldest == null || !oldest.getValue().isComplete() || isBeingMoved(oldest.getValue())) {
@@ -251,7 +260,10 @@ final class JournalCleaner {
         }
     }
 
-    /** Whether an owner is moving its data, of which this file has the beginning. A last few frames may stay for a long time. */
+    /**
+     * Returns whether an owner is moving data that starts in this file. A small remainder is ignored, because it may
+     * not be moved for a long time.
+     */
     private boolean isBeingMoved(JournalFile file) throws IOException {
         Map.Entry<Long, JournalFile> next = journal.files().higherEntry(file.number());
         boolean isRest = next != null && isLittleNeeded(file) && isLittleNeeded(next.getValue());
@@ -292,7 +304,7 @@ final class JournalCleaner {
         partition.frames().remove(run);
     }
 
-    /** Deletes a spare file if they take more than {@code most} bytes, and returns whether it did. */
+    /** Deletes one spare file if the spares exceed {@code most} bytes, and returns whether one was deleted. */
     private boolean deleteSpare(long most) throws IOException {
         String spare = journal.spares().size() > most / journal.fileBytes()
                 ? journal.spares().poll()
@@ -303,7 +315,7 @@ final class JournalCleaner {
         return spare != null;
     }
 
-    /** Lets the background thread wait until the writer has written copies. */
+    /** Lets the background thread wait until copied frames have been written. */
     private static final class CopyListener implements JournalWriter.Listener {
         private final Semaphore room = new Semaphore(COPIED_AT_ONCE);
         private volatile @Nullable LogException failure;

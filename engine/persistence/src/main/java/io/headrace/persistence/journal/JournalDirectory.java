@@ -7,28 +7,29 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The directory of a journal, as the journal needs it: few operations, so that tests can replace it by a disk that fails and
- * forgets. May be used by several threads, each for other files; files are read and synced while they are written.
+ * The file operations used by the journal, kept minimal so that tests can simulate disk failures and data loss.
+ * Multiple threads may operate on different files concurrently, and a file may be read and synced while it is being
+ * written.
  */
 interface JournalDirectory {
 
-    /** Names of all files. */
+    /** Returns the names of all files. */
     List<String> list() throws IOException;
 
-    /** Opens a file for reading and writing, creating it if there is none. */
+    /** Opens a file for reading and writing, creating it if necessary. */
     JournalChannel open(String name) throws IOException;
 
     /**
-     * Gives a file another name, in place of the file that had it. Durable when this returns, as is the file's creation.
+     * Renames a file, replacing any existing target. Both the rename and the file's creation are durable on return.
      *
-     * @throws SyncFailedException if it has the new name, but may lose it again
+     * @throws SyncFailedException if the file was renamed but the rename may not be durable
      */
     void rename(String from, String to) throws IOException;
 
-    /** Deletes a file if it exists. After a power failure it may be there again. */
+    /** Deletes a file if it exists. The deletion may not survive a power failure. */
     void delete(String name) throws IOException;
 
-    /** For messages. */
+    /** Returns a description for log and error messages. */
     @Override
     String toString();
 
@@ -37,16 +38,16 @@ interface JournalDirectory {
 
         long size() throws IOException;
 
-        /** Reads until {@code target} is full, or the file ends. */
+        /** Reads until {@code target} is full or the end of the file is reached. */
         void read(ByteBuffer target, long position) throws IOException;
 
-        /** Writes all that remains in the buffers. */
+        /** Writes all remaining bytes from the buffers. */
         void write(ByteBuffer[] sources, long position) throws IOException;
 
         /**
-         * Returns when everything written before the call is on the disk.
+         * Blocks until all previously written data is durable.
          *
-         * @throws SyncFailedException if the disk has not taken it; from then on nobody can tell what the disk has
+         * @throws SyncFailedException if the sync fails, after which the on-disk state is unknown
          */
         void sync() throws IOException;
 

@@ -8,9 +8,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A file of the journal that frames can be read from, by any thread. */
+/** An open journal file. Frames may be read from any thread. */
 final class JournalFile {
-    /** Each header and entry begins at a multiple of this. */
+    /** Alignment of the file header and of each entry. */
     static final int SECTOR_BYTES = 512;
 
     private static final String SUFFIX = ".journal";
@@ -21,7 +21,7 @@ final class JournalFile {
     private final long tag;
     private final JournalChannel channel;
 
-    /** How many {@link FrameRun}s are in this file and in an index. */
+    /** The number of {@link FrameRun}s in this file that are referenced by an index. */
     private final AtomicInteger runs = new AtomicInteger();
 
     private volatile boolean complete;
@@ -49,7 +49,7 @@ final class JournalFile {
         return name.matches("\\d{16}\\" + SPARE_SUFFIX);
     }
 
-    /** The number in the name of a file. */
+    /** Parses the file number from a file name. */
     static long number(String name) {
         return Long.parseLong(name.substring(0, name.indexOf('.')));
     }
@@ -62,7 +62,7 @@ final class JournalFile {
         return number;
     }
 
-    /** What each of its entries has: see {@link JournalFormat#tag}. */
+    /** Returns the tag stored in each entry of this file. See {@link JournalFormat#tag}. */
     long tag() {
         return tag;
     }
@@ -71,7 +71,7 @@ final class JournalFile {
         return channel;
     }
 
-    /** Whether nothing will be written to it any more. */
+    /** Returns whether this file will receive no further writes. */
     boolean isComplete() {
         return complete;
     }
@@ -80,12 +80,12 @@ final class JournalFile {
         complete = true;
     }
 
-    /** Some frames are here. */
+    /** Increments the count of live runs. */
     void used() {
         runs.incrementAndGet();
     }
 
-    /** Some frames that are here will not be asked for any more. */
+    /** Decrements the count of live runs. */
     void unused() {
         runs.decrementAndGet();
     }
@@ -95,11 +95,11 @@ final class JournalFile {
     }
 
     /**
-     * Reads the entry of a frame back.
+     * Reads and verifies a frame.
      *
-     * @param length of the frame, in bytes
-     * @return the frame, which the caller releases
-     * @throws DamagedException if it is not as it was written
+     * @param length the frame length in bytes
+     * @return the frame, which the caller must release
+     * @throws DamagedException if the entry is corrupt
      */
     ByteBuf read(String partition, long frame, long position, int length, ByteBufAllocator allocator)
             throws IOException {
@@ -117,8 +117,8 @@ final class JournalFile {
                     || header.length() != length
                     || !header.partition().equals(partition)
                     || !header.isOf(bytes)) {
-                throw new DamagedException("frame " + frame + " of " + partition + " is damaged: " + at(position)
-                        + " is not what was written there");
+                throw new DamagedException(
+                        "frame " + frame + " of " + partition + " is corrupt: invalid entry at " + at(position));
             }
             return entry.retainedSlice(headerBytes, length);
         } finally {
@@ -126,7 +126,7 @@ final class JournalFile {
         }
     }
 
-    /** Describes a place, for messages. */
+    /** Formats a position for error messages. */
     String at(long position) {
         return "byte " + position + " of " + this;
     }

@@ -6,10 +6,10 @@ import java.security.SecureRandom;
 import java.util.List;
 
 /**
- * What the file {@code format} says of a journal.
+ * The contents of a journal's {@code format} file.
  *
- * @param identity random, and known to no client
- * @param firstMasked the oldest file whose entries have their {@link #tag} masked; those before it are of version 1
+ * @param identity a random ID that is never exposed to clients
+ * @param firstMasked the oldest file whose entries have a masked {@link #tag}; earlier files use version 1
  */
 record JournalFormat(long identity, long firstMasked) {
     static final String FILE = "format";
@@ -19,18 +19,22 @@ record JournalFormat(long identity, long firstMasked) {
     private static final String IDENTITY = "identity ";
     private static final String FIRST_MASKED = "first-masked ";
 
-    /** That of a new journal. */
+    /** Creates the format for a new journal, with a random identity. */
     static JournalFormat random() {
         return new JournalFormat(new SecureRandom().nextLong(), 1);
     }
 
-    /** @throws DamagedException if it is damaged, or of a newer version */
+    /**
+     * Reads the format file.
+     *
+     * @throws DamagedException if the file is corrupt or has a newer version
+     */
     static JournalFormat read(JournalDirectory directory) throws IOException {
         List<String> lines = TextFile.read(directory, FILE).lines().toList();
         String version = lines.isEmpty() ? "" : lines.get(0);
         if (!version.equals(VERSION_1) && !version.equals(VERSION_2)) {
             throw new DamagedException(directory + " was written by another version of Headrace (\"" + version
-                    + "\"): start that version, or a newer one");
+                    + "\"); use that version or a newer one");
         }
         return new JournalFormat(
                 Long.parseUnsignedLong(lines.get(1).substring(IDENTITY.length()), 16),
@@ -43,7 +47,7 @@ record JournalFormat(long identity, long firstMasked) {
         return firstMasked == Long.MAX_VALUE;
     }
 
-    /** Writes it in the newest version; durable when this returns. */
+    /** Durably writes the format file in the latest version. */
     void write(JournalDirectory directory) throws IOException {
         TextFile.write(
                 directory,
@@ -52,8 +56,8 @@ record JournalFormat(long identity, long firstMasked) {
     }
 
     /**
-     * What tells the entries of a file from what is left of its former use. That is mostly events, whose bytes clients choose: so they
-     * must not be able to guess it.
+     * Returns the tag that distinguishes a file's entries from stale data left by its previous use. Stale data consists
+     * mostly of client-controlled event bytes, so the tag must be unguessable.
      */
     long tag(long file) {
         return file < firstMasked ? file : file ^ identity;

@@ -32,11 +32,14 @@ import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The logs of all partitions of one process, in one journal. Thread-safe; opening and closing block. */
+/**
+ * Stores the logs of all partitions in this process in a single journal. Thread-safe; opening and closing the store
+ * block.
+ */
 public final class JournalLogStore implements LogStore, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(JournalLogStore.class);
 
-    /** How long all threads together may take to end: much more than a busy disk needs for what was under way. */
+    /** Total shutdown timeout for all threads, well above the time a busy disk needs to complete in-flight I/O. */
     private static final long END_MILLIS = 30_000;
 
     private static final Pattern PARTITION = Pattern.compile("[A-Za-z0-9-]{1," + EntryHeader.MAX_NAME + "}");
@@ -79,16 +82,17 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
                     thread.setDaemon(true);
                     return thread;
                 },
-                // Whoever still asks when the store is closed gets no answer, like all logs then.
+                // Discard requests submitted after close; a closed store invokes no callbacks.
                 new ThreadPoolExecutor.DiscardPolicy());
     }
 
     /**
-     * Opens the journal in a directory, or makes a new one. Blocks while it is read.
+     * Opens or creates the journal in a directory, blocking until recovery completes.
      *
-     * @param onFailure told, on any thread, why nothing can be written any more: the process should end, and recover at its next
-     *     start what was acknowledged
-     * @throws DamagedException if the journal is damaged or of another version; nothing has been changed then
+     * @param onFailure called on any thread with the reason when the journal can no longer be written. The process
+     *     should then exit; acknowledged data is recovered on restart
+     * @throws DamagedException if the journal is corrupt or has an unsupported version; no files are modified in that
+     *     case
      * @throws IOException if the directory cannot be read or written
      */
     public static JournalLogStore open(JournalOptions options, Consumer<String> onFailure) throws IOException {
@@ -107,13 +111,13 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
         return new JournalLogStore(directory, recovered, options.budgetBytes(), nanoClock, onFailure);
     }
 
-    /** Whether there is a journal in a directory, or something that is left of one. */
+    /** Returns whether a directory contains a journal, even an incomplete one. */
     public static boolean exists(Path directory) throws IOException {
         return Files.isDirectory(directory)
                 && new FileSystemDirectory(directory).list().stream().anyMatch(JournalRecovery::isOfJournal);
     }
 
-    /** Deletes files that the journal keeps only to write over them. To be called before it is opened. */
+    /** Deletes the spare files kept for reuse. Must be called before the journal is opened. */
     public static void deleteSpares(JournalOptions options) throws IOException {
         JournalDirectory directory = new FileSystemDirectory(options.directory());
         for (String name : directory.list()) {
@@ -126,12 +130,12 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
     @Override
     public void open(String partition, Loop loop, BooleanSupplier wanted, Callback<PartitionLog> opened) {
         if (!PARTITION.matcher(partition).matches()) {
-            throw new IllegalArgumentException(
-                    "a partition is named by letters, digits and -, not by \"" + partition + "\"");
+            throw new IllegalArgumentException("partition name must consist of 1 to " + EntryHeader.MAX_NAME
+                    + " letters, digits or '-', got \"" + partition + "\"");
         }
         if (!wanted.getAsBoolean()) {
             loop.execute(() -> opened.failed(
-                    new LogException(LogException.Kind.UNAVAILABLE, "log " + partition + " is not wanted any more")));
+                    new LogException(LogException.Kind.UNAVAILABLE, "opening log " + partition + " was cancelled")));
             return;
         }
         Callback<PartitionLog> answer = Callback.of(
@@ -158,7 +162,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
         }
     }
 
-    /** Replaces a descriptor, if {@code epoch} still owns the log. */
+    /** Updates a descriptor if {@code epoch} is still the log's current epoch. */
     void change(
             JournaledPartition partition,
             long epoch,
@@ -180,7 +184,10 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
         });
     }
 
-    /** Returns false if that fails, and says so. A full disk may have room later; one that fails a sync is not trusted again. */
+    /**
+     * Writes a descriptor. On error, fails the callback and returns false. A full disk is recoverable, but a failed
+     * sync is fatal.
+     */
     private boolean write(JournaledPartition partition, PartitionDescriptor descriptor, Callback<?> failed) {
         PartitionDescriptor whole = descriptor.withEnd(partition.end());
         try {
@@ -188,7 +195,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
             partition.changed(whole, journal.newestFile());
             return true;
         } catch (IOException e) {
-            String what = "the descriptor of " + partition.name() + " cannot be written: " + e;
+            String what = "failed to write the descriptor of " + partition.name() + ": " + e;
             if (e instanceof SyncFailedException) {
                 onFailure.accept(what);
             }
@@ -197,7 +204,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
         }
     }
 
-    /** Reads frames from {@code frame} on, as {@link PartitionLog#read} says. */
+    /** Reads frames starting at {@code frame}, as specified by {@link PartitionLog#read}. */
     void read(JournaledPartition partition, long frame, long end, int maxBytes, Callback<List<ByteBuf>> read) {
         reader.execute(() -> {
             List<ByteBuf> frames = new ArrayList<>();
@@ -225,7 +232,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
         });
     }
 
-    /** Whether new data should not stay here. */
+    /** Returns whether new data should be moved out of the journal promptly. */
     boolean isFilling() {
         return cleaner.isFilling();
     }
@@ -238,7 +245,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
         open.remove(log);
     }
 
-    /** Only by a descriptor can a start notice that the newest file is missing. */
+    /** Updates one descriptor after a rollover, so that recovery can detect a missing newest file. */
     private void fileBegun() {
         background.execute(() -> {
             partitions.values().stream()
@@ -248,7 +255,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
         });
     }
 
-    /** Has a descriptor say where its log ends now: a start fails if that ends earlier. */
+    /** Records the log's current end in its descriptor. Recovery fails if the log turns out to be shorter. */
     private void noteEnd(JournaledPartition partition) {
         if (partition.end() > partition.descriptor().end()) {
             write(
@@ -258,17 +265,20 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
         }
     }
 
-    /** How much space the disk has, and what the journal is to do about it. */
+    /** The disk space status, which determines how aggressively the journal frees space. */
     public enum Space {
-        /** It keeps what its budget allows. */
+        /** The journal may use its full budget. */
         ENOUGH,
-        /** It gives back the files that it does not need. */
+        /** The journal deletes its spare files. */
         SHORT,
-        /** It also has the data in its oldest file moved, whatever its budget, so that later files with deleted data can be freed. */
+        /**
+         * The journal also requests that the data in its oldest file be moved, regardless of the budget, so that later
+         * files containing deleted data can be freed.
+         */
         RECLAIM
     }
 
-    /** Says how much space the disk has; to be repeated for as long as that is not enough. May be called from any thread. */
+    /** Updates the disk space status. Must be called periodically while space is low. Thread-safe. */
     public void spaceIs(Space space) {
         if (cleaner.spaceIs(space)) {
             cleanLater();
@@ -290,25 +300,28 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
         }
     }
 
-    /** Append statistics of each open log. */
+    /** Returns the append statistics for each open log. */
     public List<LogNumbers> numbers() {
         return open.stream().map(JournalPartitionLog::numbers).toList();
     }
 
-    /** Size of the files that have frames, in bytes. */
+    /** Returns the total size of the files that contain frames, in bytes. */
     public long bytes() {
         return cleaner.bytes();
     }
 
-    /** How long the disk has not answered the journal, in milliseconds; 0 if it has nothing to do. May be called from any thread. */
+    /**
+     * Returns how long the current journal write or sync has been pending, in milliseconds, or 0 if the journal is
+     * idle. Thread-safe.
+     */
     public long unansweredMillis() {
         return writer.unansweredMillis();
     }
 
     /**
-     * Writes what has been appended, and lets go of all files. Logs that are still open get no more answers. If the disk does
-     * not answer, its files stay open, and that is a failure after which the process should end: only then is it certain that
-     * nothing is written to them any more.
+     * Flushes pending appends and closes all files. Logs that are still open receive no further callbacks. If the disk
+     * is unresponsive, the files remain open and a failure is reported. The process should then exit, which is the only
+     * way to rule out further writes.
      */
     @Override
     public void close() {
@@ -327,7 +340,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
             if (ended) {
                 journal.close();
             } else {
-                onFailure.accept("the journal cannot be closed: the disk of " + directory + " does not answer");
+                onFailure.accept("failed to close the journal in " + directory + ": the disk is not responding");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -4,12 +4,13 @@ package io.headrace.persistence.journal;
 import java.nio.file.Path;
 
 /**
- * Settings of a {@link JournalLogStore}.
+ * Settings for a {@link JournalLogStore}.
  *
- * @param directory where all files are; created if absent. In use by this process alone
- * @param fileBytes size at which a journal file ends, in bytes: the unit in which space is freed. 64 KiB to 1 GiB; a larger frame has a file to itself
- * @param budgetBytes size up to which the journal grows before it asks owners to move their data, in bytes. So much stays
- *     allocated on the disk, too, unless that is short of space
+ * @param directory the journal directory, created if absent; must be used exclusively by this process
+ * @param fileBytes the file rollover size in bytes, and thus the granularity at which space is freed; between 64 KiB
+ *     and 1 GiB. A larger frame is written to a separate file
+ * @param budgetBytes the journal size in bytes above which owners must move their data. This much also stays allocated
+ *     on disk, unless space is low
  */
 public record JournalOptions(Path directory, long fileBytes, long budgetBytes) {
     private static final long MIB = 1L << 20;
@@ -17,16 +18,18 @@ public record JournalOptions(Path directory, long fileBytes, long budgetBytes) {
 
     public JournalOptions {
         if (fileBytes < MIN_FILE_BYTES || fileBytes > 1 << 30 || budgetBytes < 0) {
-            throw new IllegalArgumentException("fileBytes must be 64 KiB to 1 GiB, budgetBytes at least 0");
+            throw new IllegalArgumentException(
+                    "fileBytes must be between 64 KiB and 1 GiB and budgetBytes must not be negative, got " + fileBytes
+                            + " and " + budgetBytes);
         }
     }
 
-    /** With files of the size that suits the budget. */
+    /** Creates options with a file size derived from the budget. */
     public static JournalOptions in(Path directory, long budgetBytes) {
         return new JournalOptions(directory, fileBytes(budgetBytes), budgetBytes);
     }
 
-    /** The size of files that suits a budget, in bytes: 64 MiB, or less for a small one. */
+    /** Returns the file size in bytes for a budget: 64 MiB, or less if the budget is small. */
     public static long fileBytes(long budgetBytes) {
         return Math.max(2 * MIB, Math.min(64 * MIB, budgetBytes / 16));
     }

@@ -16,8 +16,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of one partition, as written by one owner. Everything runs on the owner's loop, except that the writer says what is
- * durable. Frames that become durable together cost one task of the loop.
+ * A partition log in the journal, valid for one epoch. Confined to the owner's event loop, except for notifications
+ * from the writer thread. Frames that become durable together are acknowledged in a single task.
  */
 final class JournalPartitionLog implements PartitionLog, JournalWriter.Listener {
     private final JournalLogStore store;
@@ -25,13 +25,13 @@ final class JournalPartitionLog implements PartitionLog, JournalWriter.Listener 
     private final Loop loop;
     private final PendingAppends pending;
 
-    /** As this owner has last changed it. */
+    /** The descriptor as last updated by this owner. */
     private PartitionDescriptor descriptor;
 
     private @Nullable LogException failure;
     private boolean closed;
 
-    // Written by the journal's writer.
+    // Written by the journal writer thread.
     private volatile long durableEnd;
     private volatile @Nullable LogException refusal;
     private final AtomicBoolean told = new AtomicBoolean();
@@ -72,7 +72,8 @@ final class JournalPartitionLog implements PartitionLog, JournalWriter.Listener 
 
     @Override
     public long reclaimBelow() {
-        // No frame has a number below 1: then no data is in the way, but none may stay.
+        // Frame numbers start at 1, so a value of 1 reclaims no existing frames but signals that new data must be moved
+        // promptly.
         return Math.max(partition.reclaimBelow(), store.isFilling() ? 1 : 0);
     }
 
@@ -81,7 +82,7 @@ final class JournalPartitionLog implements PartitionLog, JournalWriter.Listener 
         return failure;
     }
 
-    /** May be read on any thread. */
+    /** Returns the append statistics. Thread-safe. */
     LogNumbers numbers() {
         return pending.numbers();
     }
@@ -96,7 +97,7 @@ final class JournalPartitionLog implements PartitionLog, JournalWriter.Listener 
 
     @Override
     public void written(long frame) {
-        // The writer tells of the last frame first.
+        // The writer reports frames in reverse order.
         if (frame >= durableEnd) {
             durableEnd = frame + 1;
             tell();
@@ -139,7 +140,7 @@ final class JournalPartitionLog implements PartitionLog, JournalWriter.Listener 
         if (frame < firstFrame() || frame >= durableEnd) {
             loop.execute(() -> whileOpen(read)
                     .failed(new IllegalArgumentException("frame " + frame + " of log " + partition.name()
-                            + " cannot be read: it has frames " + firstFrame() + " to " + (durableEnd - 1))));
+                            + " is out of range: available frames are " + firstFrame() + " to " + (durableEnd - 1))));
             return;
         }
         store.read(

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Opens what a journal has, when a process starts. Nothing is deleted, and nothing is written before all is read. */
+/** Recovers the journal at startup. Never deletes files, and writes only after everything has been read. */
 final class JournalRecovery {
     private static final int COPY_BYTES = 1 << 20;
 
@@ -21,10 +21,10 @@ final class JournalRecovery {
     private final List<JournalFile> files = new ArrayList<>();
     private final List<String> spares = new ArrayList<>();
 
-    /** A file that had been begun, and has nothing that was acknowledged. */
+    /** A newly started file that contains no acknowledged data. */
     private @Nullable JournalFile unwritten;
 
-    // Where the newest file ends, up to where it is known to have been synced, and what is in it.
+    // The newest file's end offset, known synced offset and runs.
     private long end;
     private long synced;
     private List<NamedRun> newestRuns = List.of();
@@ -35,16 +35,16 @@ final class JournalRecovery {
     }
 
     /**
-     * A journal that can be written.
+     * The result of recovery, with the journal ready for writing.
      *
-     * @param partitions all that have a log
+     * @param partitions all partitions that have a log
      */
     record Recovered(Journal journal, List<JournaledPartition> partitions) {}
 
     /**
-     * Opens a journal, or makes a new one in an empty directory.
+     * Opens a journal, or creates one if the directory is empty.
      *
-     * @throws DamagedException if something is missing or not as it was written
+     * @throws DamagedException if data is missing or corrupt
      */
     static Recovered open(JournalDirectory directory, long fileBytes) throws IOException {
         JournalRecovery recovery = new JournalRecovery(directory);
@@ -73,7 +73,7 @@ final class JournalRecovery {
                         .toList());
     }
 
-    /** Whether a file of this name belongs to a journal that has been used. */
+    /** Returns whether a file with this name indicates an existing journal. */
     static boolean isOfJournal(String name) {
         return JournalFile.isName(name) || PartitionDescriptor.isName(name) || name.equals(JournalFormat.FILE);
     }
@@ -83,8 +83,8 @@ final class JournalRecovery {
             return JournalFormat.read(directory);
         }
         if (names.stream().anyMatch(JournalRecovery::isOfJournal)) {
-            throw new DamagedException(directory + " has a journal, but no file named " + JournalFormat.FILE
-                    + ": restore it from a backup");
+            throw new DamagedException(directory + " contains a journal but no file named " + JournalFormat.FILE
+                    + "; restore it from a backup");
         }
         JournalFormat format = JournalFormat.random();
         format.write(directory);
@@ -117,22 +117,22 @@ final class JournalRecovery {
         }
     }
 
-    /** The header of a file; null if it has none, as after a crash right after it was begun. */
+    /** Reads a file's header. Returns null if it has none, for example after a crash right after a rollover. */
     private static @Nullable FileHeader header(JournalFile file, long identity) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(JournalFile.SECTOR_BYTES);
         file.channel().read(bytes, 0);
         FileHeader header = FileHeader.of(bytes.flip());
         if (header != null && header.journal() != identity) {
-            throw new DamagedException(file + " belongs to another journal: put back the file that was here");
+            throw new DamagedException(file + " belongs to another journal; restore the original file");
         }
-        // A file that is written over has the header of its former use until its first frames are synced.
+        // A reused file keeps its previous header until its first frames are synced.
         return header == null || header.file() != file.number() ? null : header;
     }
 
     private List<NamedRun> readComplete(JournalFile file, FileHeader next) throws IOException {
         if (next.before() != file.number()) {
             throw new DamagedException(directory + "/" + JournalFile.name(next.before())
-                    + " is missing or damaged: restore it from a backup");
+                    + " is missing or corrupt; restore it from a backup");
         }
         List<NamedRun> runs = FileIndex.read(file, next.end());
         if (runs != null) {
@@ -140,8 +140,8 @@ final class JournalRecovery {
         }
         JournalScan scan = JournalScan.of(file);
         if (scan.end() != next.end()) {
-            throw new DamagedException("the journal is damaged at " + file.at(scan.end())
-                    + ": it had been written up to byte " + next.end());
+            throw new DamagedException("journal is corrupt at " + file.at(scan.end())
+                    + ": expected valid entries up to byte " + next.end());
         }
         return scan.runs();
     }
@@ -155,14 +155,14 @@ final class JournalRecovery {
     }
 
     /**
-     * Drops what is behind the end of the journal, and makes durable what is before it. Called when all is known to be there. A
-     * process that was killed may have written frames without a sync: they are found, and count from now on, but so far only
-     * the system's memory has them.
+     * Discards data after the end of the journal and makes everything before it durable. Called once validation has
+     * succeeded. A killed process may have written frames without syncing them; these become part of the log, but may
+     * so far exist only in the page cache.
      */
     private void cut() throws IOException {
         if (!files.isEmpty()) {
             JournalFile newest = files.get(files.size() - 1);
-            // Before the index, which says that all of it has been synced.
+            // Must precede the index, which marks all earlier data as synced.
             writeAgain(newest.channel());
             FileIndex.write(newest, end, newestRuns);
             newest.channel().sync();
@@ -177,8 +177,9 @@ final class JournalRecovery {
     }
 
     /**
-     * A sync alone would not do. If the last process ended because one had failed, Linux has kept those pages in its cache and takes them
-     * for written (Rebello et al., "Can Applications Recover from fsync Failures?", USENIX ATC 2020).
+     * Rewrites and syncs the unsynced tail. A sync alone is not enough: if the previous process exited after a failed
+     * sync, Linux keeps the affected pages cached and marks them clean (Rebello et al., "Can Applications Recover from
+     * fsync Failures?", USENIX ATC 2020).
      */
     private void writeAgain(JournalChannel newest) throws IOException {
         if (synced < end) {
@@ -204,8 +205,8 @@ final class JournalRecovery {
         }
         for (String partition : frames.keySet()) {
             if (!descriptors.containsKey(partition)) {
-                throw new DamagedException(directory + " has frames of " + partition
-                        + ", but not its descriptor: restore it from a backup");
+                throw new DamagedException(directory + " contains frames of " + partition
+                        + " but its descriptor is missing; restore it from a backup");
             }
         }
         for (Map.Entry<String, PartitionDescriptor> each : descriptors.entrySet()) {
@@ -213,13 +214,13 @@ final class JournalRecovery {
         }
     }
 
-    /** Fails if a partition lacks frames that it must have, and forgets those that it does not need. */
+    /** Verifies that a partition has all required frames, and removes truncated frames from its index. */
     private void checkFrames(String partition, PartitionDescriptor descriptor) throws DamagedException {
         FrameIndex index = frames(partition);
         long missing = index.firstMissing(descriptor.firstFrame());
         if (missing < Math.max(descriptor.end(), index.end())) {
-            throw new DamagedException("frame " + missing + " of " + partition + " is missing in " + directory
-                    + ", though it had been acknowledged: restore the directory from a backup");
+            throw new DamagedException("acknowledged frame " + missing + " of " + partition + " is missing from "
+                    + directory + "; restore the directory from a backup");
         }
         index.removeBelow(descriptor.firstFrame());
     }

@@ -10,9 +10,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a whole journal file, up to the first entry that did not reach the disk whole, as after a kill or a power failure.
- * That entry had not been synced, so nothing from there on has been acknowledged. If a later entry says that it had been
- * synced, the file is damaged: then reading fails, instead of treating the rest as absent.
+ * Scans a journal file up to the first torn entry, as left by a kill or power failure. That entry was not synced, so
+ * neither it nor any later entry was acknowledged. If a later entry shows that it was synced, the file is corrupt, and
+ * the scan fails instead of ignoring the remainder.
  */
 final class JournalScan {
     private static final int WINDOW_BYTES = 1 << 20;
@@ -22,7 +22,7 @@ final class JournalScan {
     private final List<NamedRun> runs = new ArrayList<>();
     private final Map<String, FrameRun> newest = new HashMap<>();
 
-    /** The bytes of the file from {@link #windowAt} on. */
+    /** Buffered file content starting at {@link #windowAt}. */
     private ByteBuffer window = ByteBuffer.allocate(0);
 
     private long windowAt;
@@ -35,9 +35,9 @@ final class JournalScan {
     }
 
     /**
-     * Reads a file with a whole header.
+     * Scans a file that has a valid header.
      *
-     * @throws DamagedException if something is missing that had been synced
+     * @throws DamagedException if synced data is missing
      */
     static JournalScan of(JournalFile file) throws IOException {
         JournalScan scan = new JournalScan(file);
@@ -53,22 +53,22 @@ final class JournalScan {
         return scan;
     }
 
-    /** Fails if a file without a whole header says that something in it had been synced. */
+    /** Verifies that a file without a valid header contains no evidence of synced data. */
     static void checkNew(JournalFile file) throws IOException {
         new JournalScan(file).checkUnsynced();
     }
 
-    /** Where the frames are. */
+    /** Returns the frame runs found by the scan. */
     List<NamedRun> runs() {
         return runs;
     }
 
-    /** Byte behind the last frame. */
+    /** Returns the offset after the last frame. */
     long end() {
         return end;
     }
 
-    /** Byte up to which the file is known to have been synced. */
+    /** Returns the offset up to which the file is known to have been synced. */
     long synced() {
         return synced;
     }
@@ -84,7 +84,7 @@ final class JournalScan {
         end = JournalFile.roundUp(end + entry.bytes() + entry.length(), JournalFile.SECTOR_BYTES);
     }
 
-    /** The entry at a position; null if there is no whole one. */
+    /** Reads the entry at the given offset. Returns null if it is incomplete or invalid. */
     private @Nullable EntryHeader entry(long at) throws IOException {
         EntryHeader entry = EntryHeader.of(bytes(at, EntryHeader.MAX_BYTES), file.tag());
         if (entry == null || entry.length() > size - at - entry.bytes()) {
@@ -93,7 +93,7 @@ final class JournalScan {
         return entry.isOf(bytes(at, entry.bytes() + entry.length())) ? entry : null;
     }
 
-    /** Fails if an entry after the last one says that more had been synced. */
+    /** Fails if a later entry shows that the file was synced beyond the end of the scan. */
     private void checkUnsynced() throws IOException {
         for (long at = end; at < size; at += JournalFile.SECTOR_BYTES) {
             ByteBuffer bytes = bytes(at, EntryHeader.MAX_BYTES);
@@ -102,13 +102,13 @@ final class JournalScan {
             }
             EntryHeader later = entry(at);
             if (later != null && later.synced() > end) {
-                throw new DamagedException("the journal is damaged at " + file.at(end)
-                        + ": what was there had been synced, as the entry at byte " + at + " says");
+                throw new DamagedException("journal is corrupt at " + file.at(end) + ": the entry at byte " + at
+                        + " shows that this data had been synced");
             }
         }
     }
 
-    /** At least {@code length} bytes from a position on, or fewer at the end of the file. */
+    /** Returns at least {@code length} bytes starting at the given offset, or fewer at the end of the file. */
     private ByteBuffer bytes(long at, int length) throws IOException {
         int wanted = (int) Math.min(length, Math.max(0, size - at));
         if (at < windowAt || at + wanted > windowAt + window.limit()) {

@@ -19,17 +19,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The thread that writes the journal: whatever has gathered while the last frames were synced is written and synced
- * together. Owners bound how many frames they have in flight, and so this queue.
+ * Writes the journal on a dedicated thread using group commit: frames that arrive during a sync are written and synced
+ * together. The queue is bounded indirectly, because each owner limits its in-flight frames.
  *
- * <p>Much data is synced on a second thread, while this one writes what comes next: else the disk would idle while frames are copied
- * into the page cache. A little is synced here, which spares a lone append two changes of thread. At most one sync is under way.
+ * <p>Large syncs run on a second thread while this one continues writing; otherwise the disk would be idle while frames
+ * are copied to the page cache. Small syncs run inline, which saves an isolated append two thread switches. At most one
+ * sync is in flight.
  *
- * <p>Who may append is decided here, in order with the frames: once an owner has taken over, no frame of a former one is
- * written.
+ * <p>Ownership changes are ordered with appends on this thread, so no frame from a previous owner is written after a
+ * new owner has acquired the log.
  */
 final class JournalWriter {
-    /** A sync of so many bytes or more runs on the second thread, and so does one of an eighth of a file. */
+    /** Syncs of at least this size, or at least one eighth of a file, run on the sync thread. */
     private static final int LARGE_BYTES = 256 << 10;
 
     private final Journal journal;
@@ -39,24 +40,24 @@ final class JournalWriter {
     private final BlockingQueue<Request> queue = new LinkedBlockingQueue<>();
     private final Thread thread = new Thread(this::run, "journal-writer");
 
-    // On the thread.
+    // Accessed only on the writer thread.
     private List<Request> begun = new ArrayList<>();
     private @Nullable SyncInFlight inFlight;
     private long syncedFile;
     private boolean stopped;
 
-    /** Set once nothing may be written any more. */
+    /** Once set, no further writes are allowed. */
     private volatile @Nullable LogException failure;
 
-    /** When the disk was asked for what it does now, by {@link System#nanoTime}; 0 if it does nothing. */
+    /** The {@link System#nanoTime} at which the pending I/O started, or 0 if idle. */
     private volatile long askedNanos;
 
     /**
-     * Starts the thread.
+     * Creates the writer and starts its thread.
      *
-     * @param syncer runs one task after the other, and is shut down with the writer
-     * @param fileBegun run on the thread each time that another file has its first durable frames
-     * @param onFailure told why nothing can be written any more
+     * @param syncer a single-threaded executor for large syncs; shut down with the writer
+     * @param fileBegun runs on the writer thread when the first frames in a new file become durable
+     * @param onFailure notified with the reason when the journal can no longer be written
      */
     JournalWriter(Journal journal, ExecutorService syncer, Runnable fileBegun, Consumer<String> onFailure) {
         this.journal = journal;
@@ -68,49 +69,49 @@ final class JournalWriter {
         thread.start();
     }
 
-    /** Told on the writer's thread what has become of a frame. */
+    /** Receives the result of an append on the writer thread. */
     interface Listener {
         void written(long frame);
 
         void failed(LogException cause);
     }
 
-    /** Appends a frame for the owner of an epoch. The bytes are released when they have been written. */
+    /** Appends a frame under the given epoch. The buffer is released after it has been written. */
     void append(JournaledPartition partition, long epoch, long frame, ByteBuf bytes, Listener listener) {
         queue.add(new Append(partition, epoch, frame, bytes, listener));
     }
 
-    /** Writes a frame once more, so that the file which has it is not needed any more. */
+    /** Appends a copy of an existing frame, so that its original file can be freed. */
     void copy(JournaledPartition partition, long frame, ByteBuf bytes, Listener listener) {
         append(partition, Append.COPY, frame, bytes, listener);
     }
 
     /**
-     * Refuses frames of former owners from now on.
+     * Fences previous owners, rejecting their subsequent appends.
      *
-     * @param taken told the number that the next frame must have, once all frames before it are durable
+     * @param taken receives the next frame number once all earlier frames are durable
      */
     void takeOver(JournaledPartition partition, long epoch, Callback<Long> taken) {
         queue.add(new TakeOver(partition, epoch, taken));
     }
 
-    /** How long the disk has not answered. May be called from any thread. */
+    /** Returns how long the current I/O has been pending. Thread-safe. */
     long unansweredMillis() {
         long asked = askedNanos;
         return asked == 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - asked);
     }
 
     /**
-     * Writes what has been given to it, and ends the thread.
+     * Writes all queued requests and stops the thread.
      *
-     * @param deadline by {@link System#nanoTime}
-     * @return false if the disk does not answer until then. What it does now may still be done, but nothing else is written
+     * @param deadline a {@link System#nanoTime} value
+     * @return false if the deadline expired; the pending I/O may still complete, but nothing else is written
      */
     boolean stop(long deadline) throws InterruptedException {
         queue.add(new Stop());
         thread.join(Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime())));
         if (thread.isAlive()) {
-            failure = new LogException(LogException.Kind.UNAVAILABLE, "the journal is closed");
+            failure = new LogException(LogException.Kind.UNAVAILABLE, "journal is closed");
             return false;
         }
         return true;
@@ -123,7 +124,7 @@ final class JournalWriter {
                 next = write(next == null ? queue.take() : next);
             }
             syncer.shutdown();
-            LogException closed = new LogException(LogException.Kind.UNAVAILABLE, "the journal is closed");
+            LogException closed = new LogException(LogException.Kind.UNAVAILABLE, "journal is closed");
             for (next = next == null ? queue.poll() : next; next != null; next = queue.poll()) {
                 next.end(closed);
             }
@@ -132,10 +133,11 @@ final class JournalWriter {
         }
     }
 
-    /** Writes what is in the queue, and sees to its sync. Returns the first request that has to wait for the next time. */
+    /** Writes the queued requests and triggers a sync. Returns the first request that did not fit, or null. */
     private @Nullable Request write(Request first) {
         if (inFlight != null && inFlight.result().isDone()) {
-            sync(false); // neither the disk nor those who have been served wait for what is written next
+            // Handle the finished sync first, so that neither the disk nor its callers wait for the next write.
+            sync(false);
         }
         if (inFlight == null) {
             askedNanos = System.nanoTime();
@@ -152,9 +154,9 @@ final class JournalWriter {
     }
 
     /**
-     * Begins the next sync, unless one is in flight, and ends the requests that are durable.
+     * Starts the next sync unless one is in flight, and completes the durable requests.
      *
-     * @param all whether to return only when all have ended
+     * @param all whether to block until all requests have completed
      */
     private void sync(boolean all) {
         SyncInFlight former = inFlight;
@@ -179,9 +181,9 @@ final class JournalWriter {
         }
     }
 
-    /** Called behind each sync. */
+    /** Completes the requests covered by a sync. */
     private void end(List<Request> requests) {
-        // Each owner hears of its last frame first, and so needs one task of its loop for all of them.
+        // Complete in reverse order, so that each owner sees its last frame first and needs only one event loop task.
         for (int i = requests.size() - 1; i >= 0; i--) {
             requests.get(i).end(failure);
         }
@@ -191,7 +193,7 @@ final class JournalWriter {
         }
     }
 
-    /** Waits for a sync, even after a failure: the file must not be closed under it. */
+    /** Waits for a sync even after a failure, because the file must not be closed while it is being synced. */
     private void await(SyncInFlight former) {
         try {
             former.result().join();
@@ -215,7 +217,7 @@ final class JournalWriter {
         return next;
     }
 
-    /** A sync on the second thread, with the requests that end with it. */
+    /** A sync running on the sync thread, and the requests that it covers. */
     private record SyncInFlight(Journal.Sync sync, CompletableFuture<Done> result, List<Request> requests) {}
 
     private interface Step {
@@ -234,27 +236,27 @@ final class JournalWriter {
 
     private void fail(Throwable cause) {
         if (failure == null) {
-            String what = "the journal cannot be written: " + cause;
+            String what = "failed to write the journal: " + cause;
             failure = new LogException(LogException.Kind.LOCAL, what, cause);
             onFailure.accept(what);
         }
     }
 
-    /** What the thread does, in the order in which it was asked. */
+    /** An operation for the writer thread. Requests are executed in submission order. */
     private abstract static class Request {
-        /** Whether it can be begun before the next sync. */
+        /** Returns whether this request can be started before the next sync. */
         boolean hasRoom() {
             return true;
         }
 
         abstract void begin() throws IOException;
 
-        /** Called when all that was begun before is durable, or with the reason why nothing is written any more. */
+        /** Called once this and all earlier requests are durable, or with the failure that stopped the writer. */
         abstract void end(@Nullable LogException cause);
     }
 
     private final class Append extends Request {
-        /** In place of an epoch: the journal has this frame already. */
+        /** Sentinel epoch that marks a copy of an existing frame. */
         static final long COPY = -1;
 
         private final JournaledPartition partition;
@@ -327,7 +329,7 @@ final class JournalWriter {
         }
     }
 
-    /** Has the thread look at a sync that has ended. */
+    /** Wakes up the writer thread to handle a completed sync. */
     private static final class WakeUp extends Request {
         @Override
         void begin() {}

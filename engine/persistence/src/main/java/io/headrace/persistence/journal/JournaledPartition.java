@@ -3,16 +3,18 @@ package io.headrace.persistence.journal;
 
 import io.headrace.engine.log.LogException;
 
-/** The log of a partition as the journal has it. Each field belongs to one thread, or may be read by any. */
+/**
+ * The journal's state for one partition. Each field is either confined to one thread or safe to read from any thread.
+ */
 final class JournaledPartition {
     private final String name;
     private final FrameIndex frames;
 
-    // The writer's.
+    // Accessed only on the writer thread.
     private long epoch;
     private long nextFrame;
 
-    // The background thread's.
+    // Accessed only on the background thread.
     private PartitionDescriptor descriptor;
 
     private long truncatedIn;
@@ -35,35 +37,35 @@ final class JournaledPartition {
         return frames;
     }
 
-    /** Only frames of this owner may be appended. For the writer. */
+    /** Returns the epoch that is allowed to append. Writer thread only. */
     long epoch() {
         return epoch;
     }
 
-    /** For the writer: nobody but the owner of this epoch may append from here on. */
+    /** Sets the epoch that is allowed to append, fencing all others. Writer thread only. */
     void takeOver(long newEpoch) {
         epoch = newEpoch;
     }
 
-    /** For the writer: the number that the next frame must have. */
+    /** Returns the next expected frame number. Writer thread only. */
     long nextFrame() {
         return nextFrame;
     }
 
-    /** For the writer. */
+    /** Records an appended frame. Writer thread only. */
     void appended(long frame) {
         nextFrame = frame + 1;
     }
 
-    /** For the background thread. */
+    /** Returns the current descriptor. Background thread only. */
     PartitionDescriptor descriptor() {
         return descriptor;
     }
 
     /**
-     * For the background thread, when the descriptor has been written.
+     * Records that a new descriptor has been written. Background thread only.
      *
-     * @param file that is being written now
+     * @param file the current journal file number
      */
     void changed(PartitionDescriptor newDescriptor, long file) {
         if (newDescriptor.firstFrame() > descriptor.firstFrame()) {
@@ -72,17 +74,23 @@ final class JournaledPartition {
         descriptor = newDescriptor;
     }
 
-    /** The file that was being written when the log was truncated last; 0 if this process has not done so. For the background thread. */
+    /**
+     * Returns the number of the file that was current at the last truncation, or 0 if this process has not truncated
+     * the log. Background thread only.
+     */
     long truncatedIn() {
         return truncatedIn;
     }
 
-    /** Number after the last durable frame. For the background thread. */
+    /** Returns the last durable frame number plus one. Background thread only. */
     final long end() {
         return Math.max(frames.end(), descriptor.firstFrame());
     }
 
-    /** The file that has the last durable frame; 0 if none has. For the background thread. */
+    /**
+     * Returns the number of the file that contains the last durable frame, or 0 if no file does. Background thread
+     * only.
+     */
     long newestFile() {
         FrameRun last = frames.find(end() - 1);
         return last == null ? 0 : last.file().number();
@@ -90,7 +98,7 @@ final class JournaledPartition {
 
     LogException fenced(long formerEpoch) {
         return new LogException(
-                LogException.Kind.FENCED, "log " + name + " has a newer owner than epoch " + formerEpoch);
+                LogException.Kind.FENCED, "log " + name + " at epoch " + formerEpoch + " was fenced by a newer owner");
     }
 
     /** See {@link io.headrace.engine.log.PartitionLog#reclaimBelow}. */

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.journal;
 
-/** Frames of a partition in one journal file. */
+/** A frame run and the partition it belongs to. */
 record NamedRun(String partition, FrameRun run) {}

@@ -7,12 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What is known of a partition's log beside its frames. It is kept as lines of text.
+ * The metadata of a partition log, stored as a text file.
  *
- * @param epoch of the last owner; 0 if there was none
- * @param firstFrame the oldest frame that is needed; those before it are truncated
- * @param end the log has at least the frames before this one: if it ends earlier, data is lost
- * @param checkpoints newest first
+ * @param epoch the last owner's epoch, or 0 if the log has never been opened
+ * @param firstFrame the oldest retained frame; earlier frames are truncated
+ * @param end a lower bound for the exclusive end of the log; a shorter log indicates data loss
+ * @param checkpoints the published checkpoints, newest first
  */
 record PartitionDescriptor(long epoch, long firstFrame, long end, List<Checkpoint> checkpoints) {
     static final PartitionDescriptor NEW = new PartitionDescriptor(0, 1, 1, List.of());
@@ -47,7 +47,7 @@ record PartitionDescriptor(long epoch, long firstFrame, long end, List<Checkpoin
         return file.endsWith(SUFFIX);
     }
 
-    /** The partition whose descriptor is in a file. */
+    /** Returns the partition name for a descriptor file name. */
     static String partition(String file) {
         return file.substring(0, file.length() - SUFFIX.length());
     }
@@ -79,8 +79,8 @@ record PartitionDescriptor(long epoch, long firstFrame, long end, List<Checkpoin
                 case END -> end = number;
                 case CHECKPOINT -> checkpoints.add(new Checkpoint(words[2], number));
                 default ->
-                    throw new DamagedException(directory + "/" + partition + SUFFIX
-                            + " has a line that this version does not know: " + line);
+                    throw new DamagedException(
+                            directory + "/" + partition + SUFFIX + " contains an unrecognized line: " + line);
             }
         }
         return new PartitionDescriptor(epoch, firstFrame, end, checkpoints);

@@ -7,13 +7,16 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
-/** Small files of text lines with a checksum in the last line. After a power failure they have their old or new content. */
+/**
+ * Reads and writes small text files whose last line is a checksum. Writes are atomic: after a power failure, a file has
+ * either its old or its new content.
+ */
 final class TextFile {
     private static final String CHECKSUM = "checksum ";
 
     private TextFile() {}
 
-    /** Creates or replaces a file; durable when this returns. */
+    /** Durably creates or replaces a file. */
     static void write(JournalDirectory directory, String name, String lines) throws IOException {
         String whole = name + ".new";
         directory.delete(whole);
@@ -25,9 +28,9 @@ final class TextFile {
     }
 
     /**
-     * Reads a file that exists.
+     * Reads an existing file.
      *
-     * @return its lines without the checksum
+     * @return the content without the checksum line
      * @throws DamagedException if the checksum does not match
      */
     static String read(JournalDirectory directory, String name) throws IOException {
@@ -38,7 +41,7 @@ final class TextFile {
             int last = text.lastIndexOf(CHECKSUM);
             String lines = text.substring(0, Math.max(0, last));
             if (last < 0 || !text.substring(last).equals(CHECKSUM + checksum(lines) + "\n")) {
-                throw new DamagedException(directory + "/" + name + " is damaged: restore it from a backup");
+                throw new DamagedException(directory + "/" + name + " is corrupt; restore it from a backup");
             }
             return lines;
         }

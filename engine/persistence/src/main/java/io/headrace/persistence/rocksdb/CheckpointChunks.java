@@ -29,12 +29,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores and loads the files of checkpoints as chunks, in two copies each. Methods block, each for no longer than the storage's deadlines,
- * and fail with {@link LogException}: CORRUPT if a chunk is damaged or missing for certain, LOCAL if a file of this
- * machine cannot be read or written, else UNAVAILABLE.
+ * Stores and loads checkpoint files as chunks, keeping two copies of each. Methods block, bounded by the storage
+ * timeouts. They throw a {@link LogException} of kind CORRUPT if a chunk is definitely corrupt or missing, LOCAL if a
+ * local file cannot be read or written, and UNAVAILABLE otherwise.
  */
 final class CheckpointChunks {
-    /** Most bytes that are moved, and held in memory, at a time. */
+    /** Maximum number of bytes transferred and buffered at a time. */
     static final int PIECE_BYTES = 20 << 20;
 
     private static final CallbackExecutor AT_ONCE = Runnable::run;
@@ -48,20 +48,20 @@ final class CheckpointChunks {
 
     /** Supplies the bytes to be stored. */
     private interface Source {
-        /** Reads {@code length} bytes that stand at {@code offset}. */
+        /** Reads {@code length} bytes at {@code offset}. */
         ByteBuf read(long offset, int length) throws IOException;
     }
 
     String identity() {
-        return await("the identity of the storage", callback -> storage.identity(AT_ONCE, callback));
+        return await("storage identity", callback -> storage.identity(AT_ONCE, callback));
     }
 
-    /** Stores a file under a new name. */
+    /** Uploads a file to a new chunk. */
     StoredFile store(String chunk, Path file) {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             return store(fileName(file), chunk, channel.size(), (offset, length) -> read(channel, offset, length));
         } catch (IOException e) {
-            throw new LogException(LogException.Kind.LOCAL, file + " cannot be read: " + e, e);
+            throw new LogException(LogException.Kind.LOCAL, "failed to read " + file + ": " + e, e);
         }
     }
 
@@ -69,7 +69,7 @@ final class CheckpointChunks {
         return String.valueOf(file.getFileName());
     }
 
-    /** Stores bytes under a new name; the caller keeps them. */
+    /** Uploads a buffer to a new chunk. The caller retains ownership of the buffer. */
     StoredFile store(String chunk, ByteBuf bytes) {
         int start = bytes.readerIndex();
         return store(
@@ -96,12 +96,12 @@ final class CheckpointChunks {
                 intact.length(),
                 (offset, length) -> length == 0 ? Unpooled.EMPTY_BUFFER : piece(intact.chunk(), offset, length));
         if (!written.equals(corrupt)) {
-            throw damaged(intact.chunk(), "it changed while it was copied");
+            throw damaged(intact.chunk(), "content changed during copy");
         }
     }
 
     /**
-     * Reads one copy of a file and compares its length and checksum.
+     * Reads one copy of a file and verifies its length and checksum.
      *
      * @param bytesRead called after each read
      */
@@ -122,19 +122,19 @@ final class CheckpointChunks {
         return (int) crc.getValue() == file.crc();
     }
 
-    /** Applies a read to a chunk and, if that is corrupt or missing, to its copy. */
+    /** Reads a chunk with the given function, falling back to the second copy if the first is corrupt or missing. */
     static <T> T fromEitherCopy(String chunk, Function<String, T> read) {
         try {
             return read.apply(chunk);
         } catch (LogException first) {
             throwUnlessCorrupt(first);
-            LOG.warn("Reading the second copy: {}", first.getMessage());
+            LOG.warn("Falling back to the second copy: {}", first.getMessage());
             try {
                 return read.apply(chunk + StoredFile.COPY_SUFFIX);
             } catch (LogException second) {
                 throwUnlessCorrupt(second);
                 throw new LogException(
-                        LogException.Kind.CORRUPT, first.getMessage() + "; its copy is unusable too", second);
+                        LogException.Kind.CORRUPT, first.getMessage() + "; the second copy is also unusable", second);
             }
         }
     }
@@ -156,7 +156,7 @@ final class CheckpointChunks {
                 write(chunk, length, source, crc);
             }
         } catch (IOException e) {
-            throw new LogException(LogException.Kind.LOCAL, name + " cannot be read: " + e, e);
+            throw new LogException(LogException.Kind.LOCAL, "failed to read " + name + ": " + e, e);
         }
         return new StoredFile(name, chunk, length, (int) crc.getValue());
     }
@@ -176,7 +176,7 @@ final class CheckpointChunks {
         }
     }
 
-    /** Whether a chunk exists with the right length; its content is not checked. */
+    /** Returns whether the chunk exists and has the expected length. Does not verify its content. */
     boolean isThere(StoredFile file) {
         try {
             long length =
@@ -188,23 +188,23 @@ final class CheckpointChunks {
         }
     }
 
-    /** Reads a whole chunk of unknown length into memory; the receiver releases it. */
+    /** Reads an entire chunk of unknown length into memory. The caller must release the buffer. */
     ByteBuf load(String chunk) {
         long length = await(chunk, (Callback<Long> callback) -> storage.length(chunk, AT_ONCE, callback));
         if (length > Integer.MAX_VALUE) {
-            throw damaged(chunk, "it has " + length + " bytes");
+            throw damaged(chunk, "invalid length " + length);
         }
         return load(chunk, length, null);
     }
 
-    /** Reads what was stored and checks it; the receiver releases it. */
+    /** Reads a stored file into memory and verifies its checksum. The caller must release the buffer. */
     ByteBuf load(StoredFile file) {
         return fromEitherCopy(file.chunk(), chunk -> {
             CRC32C crc = new CRC32C();
             ByteBuf bytes = load(chunk, file.length(), crc);
             if ((int) crc.getValue() != file.crc()) {
                 bytes.release();
-                throw damaged(chunk, "its checksum does not match");
+                throw damaged(chunk, "checksum mismatch");
             }
             return bytes;
         });
@@ -230,7 +230,7 @@ final class CheckpointChunks {
         }
     }
 
-    /** Reads what was stored into a new file, and checks it. */
+    /** Downloads a stored file to {@code target} and verifies its checksum. */
     void load(StoredFile file, Path target) {
         fromEitherCopy(file.chunk(), chunk -> download(chunk, file, target));
     }
@@ -246,10 +246,10 @@ final class CheckpointChunks {
                 }
             });
         } catch (IOException e) {
-            throw new LogException(LogException.Kind.LOCAL, target + " cannot be written: " + e, e);
+            throw new LogException(LogException.Kind.LOCAL, "failed to write " + target + ": " + e, e);
         }
         if ((int) crc.getValue() != file.crc()) {
-            throw damaged(chunk, "its checksum does not match");
+            throw damaged(chunk, "checksum mismatch");
         }
         return target;
     }
@@ -278,7 +278,7 @@ final class CheckpointChunks {
         await(chunk, (Callback<Done> callback) -> storage.delete(chunk, AT_ONCE, callback));
     }
 
-    /** Names of all chunks that begin with {@code prefix}, which ends with a slash. */
+    /** Returns the names of all chunks that start with {@code prefix}, which must end with a slash. */
     List<String> list(String prefix) {
         try {
             return new SyncChunkClient(storage)
@@ -290,10 +290,10 @@ final class CheckpointChunks {
 
     static LogException damaged(String chunk, String what) {
         return new LogException(
-                LogException.Kind.CORRUPT, "checkpoint file " + chunk + " is damaged or missing: " + what);
+                LogException.Kind.CORRUPT, "checkpoint file " + chunk + " is corrupt or missing: " + what);
     }
 
-    /** CRC32C of a file of this machine. */
+    /** Computes the CRC32C of a local file. */
     static int crc(Path file) throws IOException {
         CRC32C crc = new CRC32C();
         ByteBuffer piece = ByteBuffer.allocate(1 << 16);
@@ -306,7 +306,7 @@ final class CheckpointChunks {
         return (int) crc.getValue();
     }
 
-    /** Describes bytes that are stored in a chunk. */
+    /** Returns the {@link StoredFile} for a chunk with the given content. */
     static StoredFile describe(String chunk, ByteBuf bytes) {
         CRC32C crc = new CRC32C();
         update(crc, bytes);
@@ -325,7 +325,7 @@ final class CheckpointChunks {
         try {
             while (piece.isWritable()) {
                 if (piece.writeBytes(channel, offset + piece.writerIndex(), piece.writableBytes()) < 0) {
-                    throw new IOException("it ends before its length");
+                    throw new IOException("unexpected end of file");
                 }
             }
             complete = true;
@@ -344,7 +344,7 @@ final class CheckpointChunks {
             return answer.get();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new LogException(LogException.Kind.UNAVAILABLE, "interrupted at " + chunk, e);
+            throw new LogException(LogException.Kind.UNAVAILABLE, "interrupted while accessing " + chunk, e);
         } catch (ExecutionException e) {
             throw failure(chunk, e.getCause());
         }
@@ -358,6 +358,6 @@ final class CheckpointChunks {
                     new LogException(LogException.Kind.UNAVAILABLE, chunk + ": " + failure.getMessage(), failure);
             };
         }
-        throw new IllegalStateException("the request for " + chunk + " failed unexpectedly", cause);
+        throw new IllegalStateException("request for " + chunk + " failed unexpectedly", cause);
     }
 }

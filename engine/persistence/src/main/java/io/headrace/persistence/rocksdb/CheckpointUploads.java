@@ -29,17 +29,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores and deletes checkpoints for one owner of a partition. Each chunk's name begins with the owner's epoch, so no
- * two owners write the same chunk, and an owner that does not know that it was replaced deletes nothing of its
- * successor's.
+ * Uploads and deletes checkpoints for one partition owner. Each chunk name starts with the owner's epoch, so two owners
+ * never write the same chunk, and a stale owner never deletes its successor's chunks.
  *
  * <pre>
- * chunk      checkpoints/ partition / epoch - number . kind, which is sst, snapshot or manifest
- * copy       the name of the chunk, then .copy
- * location   identity of the storage : chunk of the manifest
+ * chunk      checkpoints/PARTITION/EPOCH-NUMBER.KIND, where KIND is sst, snapshot or manifest
+ * copy       CHUNK.copy
+ * location   STORAGE_IDENTITY:MANIFEST_CHUNK
  * </pre>
  *
- * <p>Blocks; used by one thread at a time.
+ * <p>Methods block. Not thread-safe.
  */
 final class CheckpointUploads {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointUploads.class);
@@ -53,20 +52,20 @@ final class CheckpointUploads {
     private final long epoch;
     private final BooleanSupplier stopped;
 
-    /** Table files of the database that are stored already, by name. */
+    /** Table files that have already been uploaded, keyed by name. */
     private final Map<String, StoredFile> tables = new HashMap<>();
 
     /** Checkpoints that this owner has restored or stored. */
     private final Map<Checkpoint, Manifest> known = new HashMap<>();
 
-    /** Chunks that may exist and that this owner may delete; those that it failed to delete come last. */
+    /** Chunks that may exist and that this owner is allowed to delete. Failed deletions are moved to the end. */
     private final Set<String> disposable = new LinkedHashSet<>();
 
     private @Nullable String identity;
     private long number;
     private boolean listed;
 
-    /** @param stopped whether the partition is gone, so that work on it should end */
+    /** @param stopped returns true once the partition is closed, which aborts the upload in progress */
     CheckpointUploads(CheckpointChunks chunks, String partition, long epoch, BooleanSupplier stopped) {
         this.chunks = chunks;
         this.prefix = ROOT + partition + "/";
@@ -84,9 +83,10 @@ final class CheckpointUploads {
     }
 
     /**
-     * Reads the manifest of a checkpoint.
+     * Reads a checkpoint's manifest.
      *
-     * @throws LogException CORRUPT if it is damaged or missing; UNAVAILABLE if it is in another storage
+     * @throws LogException CORRUPT if the manifest is corrupt or missing, or UNAVAILABLE if the checkpoint is in a
+     *     different storage
      */
     Manifest open(Checkpoint checkpoint) {
         String chunk = manifest(checkpoint);
@@ -94,8 +94,8 @@ final class CheckpointUploads {
         if (!other.equals(identity())) {
             throw new LogException(
                     LogException.Kind.UNAVAILABLE,
-                    checkpoint + " is in the storage " + other + ", not in " + identity()
-                            + ", which is configured: is it another directory or bucket?");
+                    checkpoint + " is in storage " + other + ", but the configured storage is " + identity()
+                            + "; check the configured directory or bucket");
         }
         return CheckpointChunks.fromEitherCopy(chunk, copy -> load(copy, frame -> frame == checkpoint.frame()));
     }
@@ -105,7 +105,7 @@ final class CheckpointUploads {
         try {
             Manifest manifest = Manifest.decode(bytes);
             if (!isExpectedFrame.test(manifest.frame())) {
-                throw new IllegalArgumentException("it is that of frame " + manifest.frame());
+                throw new IllegalArgumentException("unexpected frame number " + manifest.frame());
             }
             return manifest;
         } catch (IllegalArgumentException e) {
@@ -156,13 +156,12 @@ final class CheckpointUploads {
         String location = checkpoint.location();
         int colon = location.indexOf(':');
         if (colon < 0) {
-            throw new LogException(
-                    LogException.Kind.CORRUPT, "\"" + location + "\" is not the location of a checkpoint");
+            throw new LogException(LogException.Kind.CORRUPT, "invalid checkpoint location \"" + location + "\"");
         }
         return location.substring(colon + 1);
     }
 
-    /** Table files of a checkpoint of which both copies exist, so that they need not be stored again. */
+    /** Returns the checkpoint's table files for which both copies exist. These do not need to be uploaded again. */
     List<StoredFile> present(Manifest manifest) {
         return manifest.tables().stream()
                 .filter(table -> chunks.isThere(table) && chunks.isThere(table.copy()))
@@ -170,16 +169,16 @@ final class CheckpointUploads {
     }
 
     /**
-     * Records that the database of a checkpoint is in use now.
+     * Records that the database has been restored from a checkpoint.
      *
-     * @param present those of its table files that need not be stored again
+     * @param present the table files that do not need to be uploaded again
      */
     void restored(Checkpoint checkpoint, Manifest manifest, List<StoredFile> present) {
         known.put(checkpoint, manifest);
         present.forEach(table -> tables.put(table.name(), table));
     }
 
-    /** The table files in a directory that are not stored yet. */
+    /** Returns the table files in a directory that have not been uploaded yet. */
     List<Path> newTables(Path files) throws IOException {
         try (Stream<Path> all = Files.list(files)) {
             return all.filter(file -> {
@@ -191,12 +190,12 @@ final class CheckpointUploads {
     }
 
     /**
-     * Stores a checkpoint.
+     * Uploads a checkpoint.
      *
-     * @param files directory with the database's files; null if there is none
+     * @param files the directory that contains the database files, or null if there is no database
      */
     Checkpoint save(long frame, @Nullable Path files, ByteBuf snapshot) {
-        // Requested first: this verifies the claim on the storage.
+        // Fetch the identity first, because doing so verifies the storage claim.
         String storage = identity();
         Map<String, StoredFile> present = new TreeMap<>();
         Map<String, ByteBuf> others = new TreeMap<>();
@@ -217,7 +216,7 @@ final class CheckpointUploads {
         try (Stream<Path> all = Files.list(files)) {
             for (Path file : all.sorted().toList()) {
                 if (stopped.getAsBoolean()) {
-                    throw new LogException(LogException.Kind.UNAVAILABLE, "the partition is gone");
+                    throw new LogException(LogException.Kind.UNAVAILABLE, "partition is closed");
                 }
                 String name = CheckpointChunks.fileName(file);
                 if (name.endsWith(TABLE)) {
@@ -232,7 +231,7 @@ final class CheckpointUploads {
                 }
             }
         } catch (IOException e) {
-            throw new LogException(LogException.Kind.LOCAL, files + " cannot be read: " + e, e);
+            throw new LogException(LogException.Kind.LOCAL, "failed to read " + files + ": " + e, e);
         }
     }
 
@@ -243,9 +242,9 @@ final class CheckpointUploads {
         return chunk;
     }
 
-    /** The first copies of all files that this owner depends on. */
+    /** Returns the first copy of each file that this owner depends on. */
     Set<StoredFile> neededFiles() {
-        // A table file that is stored but belongs to no checkpoint yet will be part of the next one.
+        // An uploaded table file that no checkpoint references yet will be part of the next one.
         Set<StoredFile> files = new LinkedHashSet<>(tables.values());
         known.forEach((checkpoint, manifest) -> {
             files.add(CheckpointChunks.describe(manifest(checkpoint), manifest.encode()));
@@ -260,7 +259,7 @@ final class CheckpointUploads {
         tables.values().remove(file);
     }
 
-    /** Deletes all chunks that belong to none of the checkpoints which the descriptor names now. */
+    /** Deletes all chunks that are not referenced by the currently published checkpoints. */
     void published(List<Checkpoint> kept) {
         known.keySet().retainAll(kept);
         Set<String> needed = new HashSet<>();
@@ -280,16 +279,14 @@ final class CheckpointUploads {
             }
         } catch (LogException e) {
             if (Thread.currentThread().isInterrupted()) {
-                return; // The store is being closed: the next owner deletes it.
+                return; // The store is closing; the next owner will clean up.
             }
-            LOG.warn(
-                    "unneeded checkpoint files in {} could not be deleted, will try again: {}", prefix, e.getMessage());
+            LOG.warn("Failed to delete obsolete checkpoint files in {}, will retry: {}", prefix, e.getMessage());
         }
     }
 
     /**
-     * Deletes a chunk, after moving it to the end: should that fail, the others are tried first next time, since the
-     * storage may never delete this one.
+     * Deletes a chunk. It is first moved to the end of the queue, so that an undeletable chunk cannot block the others.
      */
     private void delete(String chunk) {
         disposable.remove(chunk);

@@ -4,11 +4,11 @@ package io.headrace.persistence.rocksdb;
 import java.util.List;
 
 /**
- * The result of verifying the stored checkpoints of one partition.
+ * The result of verifying a partition's stored checkpoints.
  *
- * @param files the number of files checked, each in both copies
- * @param bytes the size of all copies
- * @param repaired chunks that were corrupt or missing, and have been restored from their other copy
+ * @param files the number of files checked; both copies of each are read
+ * @param bytes the total size of all copies
+ * @param repaired corrupt or missing chunks that were restored from their other copy
  * @param lost chunks without an intact copy; the partition replaces them by taking new checkpoints
  */
 public record CheckpointVerification(int files, long bytes, List<String> repaired, List<String> lost) {

@@ -70,7 +70,7 @@ final class CheckpointVerifier {
         lost.add(file);
     }
 
-    /** Chunks without an intact copy that a current checkpoint depends on. Thread-safe. */
+    /** Returns the chunks that a current checkpoint depends on but that have no intact copy. Thread-safe. */
     List<String> lostFiles() {
         return lost.stream().map(StoredFile::chunk).sorted().toList();
     }
@@ -86,7 +86,7 @@ final class CheckpointVerifier {
         }
     }
 
-    /** Returns false, without running the action, if the file became obsolete while it was read. */
+    /** Runs the action and returns true, unless the file became obsolete while it was being read. */
     private boolean ifStillNeeded(StoredFile file, Runnable action) {
         return inUploadQueue(() -> {
             boolean needed = uploads.neededFiles().contains(file);
@@ -121,7 +121,7 @@ final class CheckpointVerifier {
 
     private void throwIfClosed() {
         if (closed.getAsBoolean()) {
-            throw new LogException(LogException.Kind.UNAVAILABLE, "the partition was closed during verification");
+            throw new LogException(LogException.Kind.UNAVAILABLE, "partition was closed during verification");
         }
     }
 }

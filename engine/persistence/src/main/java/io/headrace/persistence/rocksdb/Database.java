@@ -23,14 +23,14 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * One open RocksDB database. A row's key is the number of its map, 8 bytes big-endian, followed by its key in the map.
- * Several threads may read at once; the caller closes the database only when none does any more.
+ * An open RocksDB database. A row key consists of the map ID (8 bytes, big-endian) followed by the key within the map.
+ * Concurrent reads are allowed; the caller must not close the database until all reads have finished.
  */
 final class Database implements AutoCloseable {
     private static final int BATCH_BYTES = 1 << 20;
     private static final int MAX_SKIPPED_ROWS = 10_000;
 
-    /** With the least that RocksDB takes, it opens a database without opening all table files. */
+    /** The lowest limit that RocksDB accepts. It avoids opening all table files when the database is opened. */
     private static final int FEW_OPEN_FILES = 20;
 
     private final Options options = new Options();
@@ -52,28 +52,28 @@ final class Database implements AutoCloseable {
         }
     }
 
-    /** Whether a read failed only because something is not in memory. */
+    /** Returns whether a read failed only because the data is not in memory. */
     static boolean isMiss(RocksDBException e) {
         return e.getStatus() != null && e.getStatus().getCode() == Status.Code.Incomplete;
     }
 
     /**
-     * Whether a write has failed for lack of room on the disk. After any other failure, also one in the background, the
-     * database takes no more until it is opened again.
+     * Returns whether a write failed because the disk is full. After any other failure, including a background error,
+     * the database rejects writes until it is reopened.
      */
     static boolean isFull(RocksDBException e) {
         return e.getStatus() != null && e.getStatus().getSubCode() == Status.SubCode.NoSpace;
     }
 
-    /** Whether something has failed because a file is not as it was written. */
+    /** Returns whether an operation failed because a file is corrupt. */
     static boolean isDamage(RocksDBException e) {
         return e.getStatus() != null && e.getStatus().getCode() == Status.Code.Corruption;
     }
 
     /**
-     * Checks the files of a {@link #checkpoint} against RocksDB's own checksums.
+     * Verifies the files of a {@link #checkpoint} against RocksDB's checksums.
      *
-     * @param tables those of its table files that are to be read whole
+     * @param tables the table files to read in full
      */
     static void verify(Path directory, List<Path> tables) throws RocksDBException {
         try (Options how = new Options()) {
@@ -88,7 +88,7 @@ final class Database implements AutoCloseable {
         }
     }
 
-    /** The first bytes of a value, at most {@code length}; null if there is no such key. */
+    /** Returns up to {@code length} leading bytes of a value, or null if the key does not exist. */
     byte @Nullable [] head(long map, byte[] key, int length, boolean onlyFromMemory) throws RocksDBException {
         ReadOptions how = onlyFromMemory ? fromMemory : fromDisk;
         byte[] row = rowKey(map, key);
@@ -105,7 +105,7 @@ final class Database implements AutoCloseable {
         return new Scan(map, from, onlyFromMemory);
     }
 
-    /** Applies the changes of a layer. They are on disk once {@link #flush} has succeeded. */
+    /** Applies the changes in a layer. They are persisted by the next successful {@link #flush}. */
     void write(Layer layer) throws RocksDBException {
         try (Writer writer = new Writer()) {
             for (long map : layer.dropped()) {
@@ -122,19 +122,19 @@ final class Database implements AutoCloseable {
         }
     }
 
-    /** Makes a directory with all files of the database as it is now; table files are links. */
+    /** Creates a directory with a point-in-time copy of the database. Table files are hard-linked. */
     void checkpoint(Path directory) throws RocksDBException {
         try (Checkpoint checkpoint = Checkpoint.create(db)) {
             checkpoint.createCheckpoint(directory.toString());
         }
     }
 
-    /** Memory that this database uses outside {@link RocksMemory}, in bytes. For measurements. */
+    /** Returns the bytes of memory that this database uses outside {@link RocksMemory}. Used by benchmarks. */
     long ownBytes() throws RocksDBException {
         return db.getLongProperty("rocksdb.estimate-table-readers-mem");
     }
 
-    /** Memory of rows that are not flushed yet, which is a part of {@link RocksMemory}; in bytes. */
+    /** Returns the bytes of memory used by unflushed rows, which count towards {@link RocksMemory}. */
     long unflushedBytes() throws RocksDBException {
         return db.getLongProperty("rocksdb.cur-size-all-mem-tables");
     }
@@ -200,7 +200,10 @@ final class Database implements AutoCloseable {
         }
     }
 
-    /** A scan of the rows of one map. When it ends, {@link #check} tells a failure from the end of the map. */
+    /**
+     * Scans the rows of one map. When the scan ends, call {@link #check} to distinguish a failure from the end of the
+     * map.
+     */
     final class Scan implements ByteScan {
         private final Slice end;
         private final ReadOptions how;
@@ -235,7 +238,7 @@ final class Database implements AutoCloseable {
             return valid;
         }
 
-        /** Throws the failure that ended the scan, if there was one. */
+        /** Throws the error that ended the scan, if any. */
         void check() throws RocksDBException {
             rows.status();
         }

@@ -22,10 +22,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A partition's databases on this machine's disk, one directory each. Only the newest is in use. When a new one is
- * built, it takes over table files of former ones whose length and checksum match the manifest.
+ * Manages a partition's local databases, one per directory. Only the newest is in use. A new database reuses table
+ * files from previous ones if their length and checksum match the manifest.
  *
- * <p>Blocks; used by one thread at a time.
+ * <p>Methods block. Not thread-safe.
  */
 final class LocalDirectory {
     private static final Logger LOG = LoggerFactory.getLogger(LocalDirectory.class);
@@ -36,13 +36,13 @@ final class LocalDirectory {
     private final long epoch;
     private int number;
 
-    /** @param root directory of the partition */
+    /** @param root the partition's directory */
     LocalDirectory(Path root, long epoch) {
         this.root = root;
         this.epoch = epoch;
     }
 
-    /** A name for a new directory. */
+    /** Returns an unused path for a new directory. */
     Path fresh(String kind) throws IOException {
         Files.createDirectories(root);
         Path path;
@@ -53,8 +53,9 @@ final class LocalDirectory {
     }
 
     /**
-     * Makes a directory with the files of a checkpoint, of which it fetches only those that are not on this disk. If the disk
-     * fails, it may be full of former databases: of these only what this checkpoint has is kept for the next attempt.
+     * Creates a directory with a checkpoint's files, downloading only those that are not available locally. A disk
+     * error may mean that previous databases have filled the disk, so in that case only this checkpoint's files are
+     * kept for the next attempt.
      */
     Path build(Manifest manifest, CheckpointChunks chunks) throws IOException {
         Path target = fresh("rows");
@@ -62,7 +63,7 @@ final class LocalDirectory {
         try {
             Files.createDirectory(target);
         } catch (IOException e) {
-            // On most file systems even a directory needs room.
+            // On most file systems, even creating a directory requires free space.
             keepTables(manifest, former);
             throw e;
         }
@@ -93,7 +94,7 @@ final class LocalDirectory {
         }
     }
 
-    /** Deletes the files of former databases that are not named like a table of the checkpoint. */
+    /** Deletes all files in previous databases whose names do not match a table file in the manifest. */
     private void keepTables(Manifest manifest, List<Path> directories) throws IOException {
         Set<String> names = manifest.tables().stream().map(StoredFile::name).collect(Collectors.toSet());
         for (Path directory : directories) {
@@ -113,19 +114,19 @@ final class LocalDirectory {
             try {
                 Files.write(file, ByteBufUtil.getBytes(bytes));
             } catch (IOException e) {
-                throw new LogException(LogException.Kind.LOCAL, file + " cannot be written: " + e, e);
+                throw new LogException(LogException.Kind.LOCAL, "failed to write " + file + ": " + e, e);
             }
         });
     }
 
     private static String checked(String name) {
         if (!FILE.matcher(name).matches()) {
-            throw new LogException(LogException.Kind.CORRUPT, "a checkpoint has a file named \"" + name + "\"");
+            throw new LogException(LogException.Kind.CORRUPT, "checkpoint contains invalid file name \"" + name + "\"");
         }
         return name;
     }
 
-    /** Links a table file if one of the directories has it. */
+    /** Hard-links a matching table file from one of the directories, and returns whether one was found. */
     private static boolean link(StoredFile table, List<Path> directories, Path link) {
         for (Path directory : directories) {
             Path file = directory.resolve(table.name());
@@ -137,9 +138,9 @@ final class LocalDirectory {
                     return true;
                 }
             } catch (NoSuchFileException e) {
-                LOG.debug("{} is gone: its database compacts until it is closed", file);
+                LOG.debug("{} was removed by a concurrent compaction", file);
             } catch (IOException e) {
-                LOG.warn("{} cannot be read and is fetched again: {}", file, e.toString());
+                LOG.warn("Failed to read {}, downloading it again: {}", file, e.toString());
             }
         }
         return false;
@@ -151,7 +152,10 @@ final class LocalDirectory {
         }
     }
 
-    /** Deletes all but one directory, and none of a later owner: this one may be slow to learn that it was replaced. */
+    /**
+     * Deletes all directories except {@code kept} and those of newer owners, since this owner may already have been
+     * replaced.
+     */
     void keepOnly(Path kept) {
         try {
             for (Path directory : directories()) {
@@ -160,7 +164,7 @@ final class LocalDirectory {
                 }
             }
         } catch (IOException e) {
-            LOG.warn("old databases in {} could not be deleted: {}", root, e.toString());
+            LOG.warn("Failed to delete old databases in {}: {}", root, e.toString());
         }
     }
 
@@ -169,7 +173,7 @@ final class LocalDirectory {
         return name.matches() && Long.parseLong(name.group(1)) > epoch;
     }
 
-    /** Deletes a file, or a directory with its contents; a failure is only logged. */
+    /** Deletes a file or directory recursively. Failures are logged and ignored. */
     static void delete(Path directory) {
         try {
             Files.walkFileTree(directory, new SimpleFileVisitor<>() {
@@ -181,7 +185,7 @@ final class LocalDirectory {
 
                 @Override
                 public FileVisitResult visitFileFailed(Path file, IOException e) {
-                    // The file is gone already: its user has just deleted it.
+                    // The file was deleted concurrently.
                     return FileVisitResult.CONTINUE;
                 }
 
@@ -192,7 +196,7 @@ final class LocalDirectory {
                 }
             });
         } catch (IOException e) {
-            LOG.warn("{} could not be deleted: {}", directory, e.toString());
+            LOG.warn("Failed to delete {}: {}", directory, e.toString());
         }
     }
 }

@@ -12,21 +12,21 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * Lists what belongs to one checkpoint. Durable format, version 1, big-endian:
+ * Lists the files that make up a checkpoint. The storage format is version 1, big-endian:
  *
  * <pre>
  * i32 magic "HRCP" | u8 version | i64 frame
  * file: the snapshot
- * i32 count | files: the table files of the database, which never change and may belong to other checkpoints, too
- * i32 count | the other files of the database, each: string name | i32 length | bytes
- * i32 CRC32C of all before
+ * i32 count | files: the table files, which are immutable and may be shared with other checkpoints
+ * i32 count | the remaining database files, each: string name | i32 length | bytes
+ * i32 CRC32C of all preceding bytes
  *
  * file     string name | string chunk | i64 length | i32 CRC32C
  * string   u16 length | UTF-8
  * </pre>
  *
- * @param frame the last frame that the checkpoint contains
- * @param tables the table files; empty, like {@code others}, if the state has no rows
+ * @param frame the last frame included in the checkpoint
+ * @param tables the table files; both this and {@code others} are empty if the state has no rows
  */
 record Manifest(long frame, StoredFile snapshot, List<StoredFile> tables, Map<String, ByteBuf> others) {
     private static final int MAGIC = 0x48524350;
@@ -64,20 +64,23 @@ record Manifest(long frame, StoredFile snapshot, List<StoredFile> tables, Map<St
         out.writeShort(bytes.length).writeBytes(bytes);
     }
 
-    /** @throws IllegalArgumentException if {@code in} is not an intact manifest of a version known here */
+    /**
+     * Deserializes a manifest.
+     *
+     * @throws IllegalArgumentException if the data is corrupt or has an unsupported version
+     */
     static Manifest decode(ByteBuf in) {
         try {
             if (in.readInt() != MAGIC) {
-                throw new IllegalArgumentException("it does not begin as a manifest does");
+                throw new IllegalArgumentException("invalid magic number");
             }
             int version = in.readUnsignedByte();
             if (version != VERSION) {
-                throw new IllegalArgumentException(
-                        "its format version is " + version + ", this program knows " + VERSION);
+                throw new IllegalArgumentException("unsupported format version " + version + ", expected " + VERSION);
             }
             int end = in.writerIndex() - CRC_BYTES;
             if (in.getInt(end) != checksum(in.slice(0, end))) {
-                throw new IllegalArgumentException("its checksum does not match");
+                throw new IllegalArgumentException("checksum mismatch");
             }
             long frame = in.readLong();
             StoredFile snapshot = readFile(in);
@@ -93,7 +96,7 @@ record Manifest(long frame, StoredFile snapshot, List<StoredFile> tables, Map<St
             }
             return new Manifest(frame, snapshot, tables, others);
         } catch (IndexOutOfBoundsException e) {
-            throw new IllegalArgumentException("it is too short", e);
+            throw new IllegalArgumentException("unexpected end of data", e);
         }
     }
 
@@ -113,7 +116,8 @@ record Manifest(long frame, StoredFile snapshot, List<StoredFile> tables, Map<St
 
     private static int count(int claimed, int bytesEach, ByteBuf in) {
         if (claimed < 0 || claimed > in.readableBytes() / bytesEach) {
-            throw new IndexOutOfBoundsException(claimed + " things where " + in.readableBytes() + " bytes are left");
+            throw new IndexOutOfBoundsException(
+                    "invalid element count " + claimed + " with " + in.readableBytes() + " bytes remaining");
         }
         return claimed;
     }

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 
 /**
- * The rows of one partition. The loop reads what is in the block cache; workers read the rest, and hold off closing while
- * they do.
+ * Provides access to a partition's rows in RocksDB. The event loop reads only from the block cache. Workers handle
+ * cache misses, holding a lock that prevents the database from being closed.
  */
 final class RocksBase implements StateBase {
     private final String partition;
@@ -61,10 +61,10 @@ final class RocksBase implements StateBase {
         return Database.isMiss(e) ? new NotInMemory(List.of(read)) : damaged(e);
     }
 
-    /** A failure of this machine's disk: everything in the database was checked when it came here. */
+    /** Wraps a read error as a local disk failure, since all files were verified when the database was restored. */
     private LogException damaged(RocksDBException e) {
         return new LogException(
-                LogException.Kind.LOCAL, "the rows of " + partition + " cannot be read: " + e.getMessage(), e);
+                LogException.Kind.LOCAL, "failed to read rows of " + partition + ": " + e.getMessage(), e);
     }
 
     @Override
@@ -72,8 +72,7 @@ final class RocksBase implements StateBase {
         try {
             readers.execute(() -> loadUnlessClosed(requests, loaded));
         } catch (RejectedExecutionException e) {
-            answer(() -> loaded.failed(
-                    new LogException(LogException.Kind.UNAVAILABLE, "the store of rows has been closed", e)));
+            answer(() -> loaded.failed(new LogException(LogException.Kind.UNAVAILABLE, "row store is closed", e)));
         }
     }
 
@@ -87,8 +86,8 @@ final class RocksBase implements StateBase {
         } catch (RocksDBException e) {
             answer(() -> loaded.failed(damaged(e)));
         } catch (RuntimeException | Error e) {
-            answer(() -> loaded.failed(new LogException(
-                    LogException.Kind.UNAVAILABLE, "loading rows of " + partition + " has failed", e)));
+            answer(() -> loaded.failed(
+                    new LogException(LogException.Kind.UNAVAILABLE, "failed to load rows of " + partition, e)));
         } finally {
             use.readLock().unlock();
         }
@@ -124,7 +123,7 @@ final class RocksBase implements StateBase {
         } else if (read instanceof RowRead.Range range) {
             return loadRange(range, into);
         }
-        throw new IllegalArgumentException("no way to load " + read);
+        throw new IllegalArgumentException("unsupported read type: " + read);
     }
 
     private long loadRange(RowRead.Range range, LoadedRows into) throws RocksDBException {
@@ -147,12 +146,12 @@ final class RocksBase implements StateBase {
         return bytes;
     }
 
-    /** Ends callbacks and reads by workers. The loop must have stopped reading before. */
+    /** Stops callbacks and worker reads. The event loop must already have stopped reading. */
     void stop() {
         closed = true;
     }
 
-    /** Closes the database once no worker reads it. Blocks. */
+    /** Closes the database, blocking until all worker reads have finished. */
     void close() {
         closed = true;
         use.writeLock().lock();
@@ -163,7 +162,7 @@ final class RocksBase implements StateBase {
         }
     }
 
-    /** A scan of the rows in memory, which throws {@link NotInMemory} where it would need the disk. */
+    /** Scans in-memory rows, and throws {@link NotInMemory} if disk access would be required. */
     private final class MemoryScan implements ByteScan {
         private final long map;
         private final byte[] from;
@@ -179,8 +178,8 @@ final class RocksBase implements StateBase {
         @Override
         public boolean next() {
             if (++steps > LoadedRows.MAX_RANGE_ROWS) {
-                // Only a scan that passes over removed rows gets this far. Workers do that in parts, so the turn stays
-                // short.
+                // Only a scan that skips deleted rows reaches this limit. Let workers continue in batches to keep the
+                // turn short.
                 throw new NotInMemory(List.of(new RowRead.Range(map, from)));
             }
             if (scan.next()) {

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Stores checkpoints as chunks, and keeps rows in RocksDB. */
+/** A {@link CheckpointStore} that keeps rows in RocksDB and stores checkpoints as chunks. */
 public final class RocksCheckpointStore implements CheckpointStore, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RocksCheckpointStore.class);
     private static final int END_SECONDS = 3;
@@ -42,27 +42,27 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
     private final ExecutorService moves = threads("rows-checkpoints", 2);
 
     /**
-     * Loads RocksDB's library ahead of time, which takes longest when the first store is made.
+     * Preloads the RocksDB native library, which is the slowest part of creating the first store.
      *
-     * @param directory the one that the store will be given
+     * @param directory the directory that will be passed to the store
      */
     public static void loadLibrary(Path directory) {
         RocksMemory.loadLibrary(directory);
     }
 
     /**
-     * Unpacks RocksDB's library into a directory, so that processes with this directory in {@code java.library.path} need not
-     * do so.
+     * Extracts the RocksDB native library to a directory, so that processes with that directory on
+     * {@code java.library.path} can skip extraction.
      */
     public static void unpackLibrary(Path directory) throws IOException {
         RocksMemory.unpackLibrary(directory);
     }
 
     /**
-     * A store that is ready for use.
+     * Creates a store.
      *
-     * @param directory for databases; its content may be lost at any time, except while it is in use
-     * @param chunks where checkpoints go; stays open when this is closed
+     * @param directory the directory for local databases; its content is disposable while the store is not in use
+     * @param chunks the storage for checkpoints; not closed by this store
      */
     public RocksCheckpointStore(Path directory, ChunkStorage chunks, RocksOptions options) {
         this.directory = directory;
@@ -71,7 +71,7 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
         this.readers = threads("rows-readers", options.readers());
     }
 
-    /** Deletes the local databases of a closed store. A failure is only logged. */
+    /** Deletes the local databases of a closed store. Failures are logged and ignored. */
     public static void deleteDirectory(Path directory) {
         LocalDirectory.delete(directory);
     }
@@ -99,10 +99,11 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
     }
 
     /**
-     * Reads both copies of each checkpoint file of an open partition, and repairs a corrupt or missing copy from the other. Blocks.
+     * Verifies both copies of each checkpoint file of an open partition, and repairs a corrupt or missing copy from the
+     * other. This method blocks.
      *
-     * @param bytesRead called on this thread after each read; it may sleep to limit the rate
-     * @throws LogException UNAVAILABLE if the partition is not open here or the storage fails
+     * @param bytesRead called on the calling thread after each read; may sleep to limit the read rate
+     * @throws LogException UNAVAILABLE if the partition is not open on this node or the storage fails
      */
     public CheckpointVerification verify(String partition, LongConsumer bytesRead) {
         CheckpointVerifier verifier = verifiers.get(partition);
@@ -114,7 +115,7 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
     }
 
     /**
-     * Finds the checkpoints of a partition without its log descriptor, newest first. Blocks.
+     * Finds a partition's checkpoints without using its log descriptor, newest first. This method blocks.
      *
      * @param corrupt receives an error message for each manifest that has no intact copy
      * @throws LogException UNAVAILABLE if the storage fails
@@ -123,7 +124,7 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
         return new CheckpointUploads(chunks, partition, 0, () -> false).discover(corrupt);
     }
 
-    /** The partitions that have checkpoint files in a storage, sorted. Blocks. */
+    /** Returns the sorted names of the partitions that have checkpoint files in a storage. This method blocks. */
     public static Set<String> storedPartitions(ChunkStorage storage) {
         return new SyncChunkClient(storage)
                 .list(CheckpointUploads.ROOT).stream()
@@ -131,12 +132,18 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
                         .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** The highest epoch among the stored checkpoint files of a partition; 0 if there are none. Blocks. */
+    /**
+     * Returns the highest epoch among a partition's stored checkpoint files, or 0 if there are none. This method
+     * blocks.
+     */
     public long highestEpoch(String partition) {
         return new CheckpointUploads(chunks, partition, 0, () -> false).highestEpoch();
     }
 
-    /** By open partition, the checkpoint files that have no intact copy and have not been replaced yet. Thread-safe. */
+    /**
+     * Returns the checkpoint files that have no intact copy and have not been replaced yet, keyed by open partition.
+     * Thread-safe.
+     */
     public Map<String, List<String>> lostFiles() {
         Map<String, List<String>> lost = new TreeMap<>();
         verifiers.forEach((partition, verifier) -> lost.put(partition, verifier.lostFiles()));
@@ -163,7 +170,7 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
         return readers;
     }
 
-    /** Ends the work on checkpoints; those that are not published yet are abandoned. Blocks for a moment. */
+    /** Stops all checkpoint tasks and abandons unpublished checkpoints. Blocks briefly. */
     @Override
     public void close() {
         restores.shutdownNow();
@@ -171,7 +178,7 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
         readers.shutdown();
         boolean ended = false;
         try {
-            // Closing of databases that is under way goes on.
+            // Let pending database closes finish.
             ended = end(restores) && end(changes) && end(moves) && end(readers);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -180,7 +187,8 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
             memory.close();
         } else {
             LOG.warn(
-                    "work on checkpoints has not ended within {} s and is left to the end of the process", END_SECONDS);
+                    "Checkpoint tasks did not stop within {} s; leaving them running until the process" + " exits",
+                    END_SECONDS);
         }
     }
 

@@ -23,12 +23,12 @@ import org.rocksdb.util.Environment;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The memory that all databases of a process share, and the options that they are opened with. */
+/** Holds the memory and options shared by all databases in a process. */
 final class RocksMemory implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RocksMemory.class);
     private static final long WRITE_BUFFER_BYTES = 16L << 20;
 
-    /** Size at which a table file ends. A file may exceed it a little, and is still stored in one piece. */
+    /** Target table file size. A file may exceed it slightly and still be uploaded in a single request. */
     private static final long FILE_BYTES = 16L << 20;
 
     private static final long LEVEL_BYTES = 128L << 20;
@@ -40,7 +40,7 @@ final class RocksMemory implements AutoCloseable {
     private final WriteBufferManager unflushed;
     private final BloomFilter filter;
 
-    /** @param directory for files that are needed while the process runs, such as RocksDB's library */
+    /** @param directory the directory for runtime files, such as the RocksDB native library */
     RocksMemory(RocksOptions options, Path directory) {
         loadLibrary(directory);
         filter = new BloomFilter(FILTER_BITS);
@@ -57,27 +57,27 @@ final class RocksMemory implements AutoCloseable {
             Files.createDirectories(directory);
             Path unpacked = directory.resolve(file + ".new");
             Files.copy(library, unpacked, StandardCopyOption.REPLACE_EXISTING);
-            // Half a library would crash a JVM, so it gets its name when it is whole.
+            // A partially written library would crash the JVM, so rename it only once it is complete.
             Files.move(unpacked, directory.resolve(file), StandardCopyOption.ATOMIC_MOVE);
         }
     }
 
     /**
-     * Loads RocksDB's library, after unpacking it into {@code directory} unless that has been done before. RocksDB itself would put it among temporary files,
-     * where each process that is killed leaves another copy.
+     * Loads the RocksDB native library, extracting it to {@code directory} if necessary. By default RocksDB extracts it
+     * to the temp directory, where each killed process leaks a copy.
      */
     static void loadLibrary(Path directory) {
         try {
             Files.createDirectories(directory);
             NativeLibraryLoader.getInstance().loadLibrary(directory.toString());
         } catch (IOException | UnsatisfiedLinkError e) {
-            // The directory may not allow programs to run from it, for instance.
-            LOG.debug("RocksDB's library cannot be loaded from {}", directory, e);
+            // For example, the directory may be mounted noexec.
+            LOG.debug("Failed to load the RocksDB native library from {}", directory, e);
         }
         RocksDB.loadLibrary();
     }
 
-    /** Opens a database, or makes an empty one. */
+    /** Opens a database, creating it if it does not exist. */
     RocksDB open(Path directory, Options options) throws RocksDBException {
         BlockBasedTableConfig tables = new BlockBasedTableConfig()
                 .setBlockCache(cache)
@@ -105,7 +105,7 @@ final class RocksMemory implements AutoCloseable {
         return RocksDB.open(options, directory.toString());
     }
 
-    /** Memory that is in use, in bytes. */
+    /** Returns the current memory usage in bytes. */
     long usedBytes() {
         return cache.getUsage();
     }

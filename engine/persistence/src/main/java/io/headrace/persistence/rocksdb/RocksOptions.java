@@ -2,19 +2,20 @@
 package io.headrace.persistence.rocksdb;
 
 /**
- * Bounds that all databases of a process share.
+ * Resource limits shared by all databases in a process.
  *
- * @param cacheBytes memory for blocks, filters, indexes and rows that are not flushed yet, at least 1 MiB
- * @param unflushedBytes part of it that unflushed rows may take
- * @param readers how many threads read what is not in memory, at least 1
+ * @param cacheBytes the memory for blocks, filters, indexes and unflushed rows; at least 1 MiB
+ * @param unflushedBytes the portion of the cache available to unflushed rows
+ * @param readers the number of threads that read rows from disk; at least 1
  */
 public record RocksOptions(long cacheBytes, long unflushedBytes, int readers) {
     public static final RocksOptions DEFAULT = new RocksOptions(96L << 20, 32L << 20, 4);
 
     public RocksOptions {
         if (cacheBytes < 1 << 20 || unflushedBytes < 1 || unflushedBytes > cacheBytes || readers < 1) {
-            throw new IllegalArgumentException("cacheBytes must be at least 1 MiB and at least unflushedBytes;"
-                    + " unflushedBytes and readers must be positive");
+            throw new IllegalArgumentException(
+                    "cacheBytes must be at least 1 MiB, unflushedBytes between 1 and cacheBytes, and readers"
+                            + " positive, got " + cacheBytes + ", " + unflushedBytes + " and " + readers);
         }
     }
 }

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 
 /**
- * The rows and checkpoints of one partition for one owner. One queue changes the database, others transfer chunks. So
- * rows can be written while a checkpoint is being stored, and while other partitions are restored, which may take
+ * Manages a partition's rows and checkpoints for one owner. Database writes and chunk transfers use separate queues, so
+ * rows can be written while a checkpoint is being uploaded or other partitions are being restored, which can take
  * minutes.
  */
 final class RocksPartition implements PartitionCheckpoints {
@@ -41,13 +41,13 @@ final class RocksPartition implements PartitionCheckpoints {
     private final Map<String, CheckpointVerifier> verifiers;
     private volatile boolean closed;
 
-    /** The damage that was found in a file of the database; null if none was. Only another database gets rid of it. */
+    /** The corruption detected in a database file, or null. It can only be resolved by rebuilding the database. */
     private volatile @Nullable RocksDBException damage;
 
-    /** Used on the loop only. */
+    /** Accessed only on the event loop. */
     private StateBase base = StateBase.EMPTY;
 
-    /** Used in the queue of changes only; null before it is restored, and if there are no rows. */
+    /** Accessed only from the write queue. Null before the restore, or if the partition has no rows. */
     private @Nullable RocksBase opened;
 
     RocksPartition(
@@ -81,7 +81,7 @@ final class RocksPartition implements PartitionCheckpoints {
                 Fetched fetched = checkpoint == null ? nothing() : fetch(checkpoint);
                 changes.execute(() -> begin(fetched, restored));
             } catch (IOException | RuntimeException | Error e) {
-                answer(() -> restored.failed(failure("restoring the rows", e)));
+                answer(() -> restored.failed(failure("restore rows", e)));
             }
         });
     }
@@ -89,13 +89,13 @@ final class RocksPartition implements PartitionCheckpoints {
     private void begin(Fetched fetched, Callback<ByteBuf> restored) {
         ByteBuf snapshot = fetched.snapshot;
         try {
-            // Once closed, nobody would close the database.
+            // A database opened after close() would be leaked.
             if (!closed) {
                 open(fetched);
             }
         } catch (RuntimeException | Error e) {
             snapshot.release();
-            answer(() -> restored.failed(failure("restoring the rows", e)));
+            answer(() -> restored.failed(failure("restore rows", e)));
             return;
         }
         RocksBase rows = opened;
@@ -115,11 +115,11 @@ final class RocksPartition implements PartitionCheckpoints {
     }
 
     /**
-     * The state that an owner begins with.
+     * The initial state for a new owner.
      *
-     * @param rows directory of the database; null if there are no rows
-     * @param what names the origin of the database in messages
-     * @param whenOpen to be run when the database is in use
+     * @param rows the database directory, or null if the partition has no rows
+     * @param what describes the database's origin in error messages
+     * @param whenOpen runs once the database is open
      */
     private record Fetched(ByteBuf snapshot, @Nullable Path rows, String what, Runnable whenOpen) {}
 
@@ -166,7 +166,7 @@ final class RocksPartition implements PartitionCheckpoints {
             }
             throw new LogException(
                     Database.isDamage(e) ? LogException.Kind.CORRUPT : LogException.Kind.LOCAL,
-                    "the rows of " + what + " cannot be opened: " + e.getMessage(),
+                    "failed to open rows from " + what + ": " + e.getMessage(),
                     e);
         }
     }
@@ -201,15 +201,18 @@ final class RocksPartition implements PartitionCheckpoints {
             } catch (RocksDBException e) {
                 answer(() -> written.failed(new LogException(
                         Database.isFull(e) ? LogException.Kind.LOCAL : LogException.Kind.CORRUPT,
-                        "writing rows of " + partition + " has failed: " + e.getMessage(),
+                        "failed to write rows of " + partition + ": " + e.getMessage(),
                         e)));
             } catch (RuntimeException | Error e) {
-                answer(() -> written.failed(failure("writing rows", e)));
+                answer(() -> written.failed(failure("write rows", e)));
             }
         });
     }
 
-    /** Turns any failure into an answer, even a lack of memory: without one the partition would wait for ever. */
+    /**
+     * Wraps any failure, even an {@link OutOfMemoryError}, for delivery to a callback. Otherwise the partition would
+     * wait indefinitely.
+     */
     private LogException failure(String what, Throwable cause) {
         if (cause instanceof LogException known) {
             return known;
@@ -219,7 +222,7 @@ final class RocksPartition implements PartitionCheckpoints {
                 || cause instanceof RocksDBException;
         return new LogException(
                 isDisk ? LogException.Kind.LOCAL : LogException.Kind.UNAVAILABLE,
-                what + " of " + partition + " has failed: " + cause,
+                "failed to " + what + " of " + partition + ": " + cause,
                 cause);
     }
 
@@ -236,7 +239,7 @@ final class RocksPartition implements PartitionCheckpoints {
                 }
             } catch (RocksDBException | IOException | RuntimeException | Error e) {
                 snapshot.release();
-                answer(() -> saved.failed(failure("a checkpoint of the rows", e)));
+                answer(() -> saved.failed(failure("checkpoint rows", e)));
                 return;
             }
             Path links = files;
@@ -252,7 +255,7 @@ final class RocksPartition implements PartitionCheckpoints {
             Checkpoint checkpoint = uploads.save(frame, files, snapshot);
             answer(() -> saved.done(checkpoint));
         } catch (RocksDBException | IOException | RuntimeException | Error e) {
-            answer(() -> saved.failed(failure("storing a checkpoint", e)));
+            answer(() -> saved.failed(failure("store a checkpoint", e)));
         } finally {
             snapshot.release();
             if (files != null) {
@@ -262,8 +265,8 @@ final class RocksPartition implements PartitionCheckpoints {
     }
 
     /**
-     * A file that the disk has spoilt would be stored with a checksum that fits it. Two checkpoints later there would be no
-     * good copy of its rows any more, and no log to replay them from.
+     * Verifies files before upload. A file corrupted on disk would otherwise be stored with a matching checksum, and
+     * two checkpoints later its rows would have neither an intact copy nor a log to replay them from.
      */
     private void verify(Path files) throws RocksDBException, IOException {
         try {
@@ -301,7 +304,7 @@ final class RocksPartition implements PartitionCheckpoints {
         changes.execute(this::closeDatabase);
     }
 
-    /** Answers on the loop, unless this has been closed: then the loop may be gone, too. */
+    /** Runs a task on the event loop unless this instance is closed, in which case the loop may have shut down too. */
     private void answer(Runnable answer) {
         if (!closed) {
             loop.execute(() -> {

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs tasks one after the other on threads that many such queues share. */
+/** Runs tasks sequentially on an executor that is shared with other queues. */
 final class SerialQueue {
     private static final Logger LOG = LoggerFactory.getLogger(SerialQueue.class);
 
@@ -31,7 +31,7 @@ final class SerialQueue {
         try {
             threads.execute(this::runAll);
         } catch (RejectedExecutionException e) {
-            LOG.debug("work on checkpoints was abandoned: the store has been closed", e);
+            LOG.debug("Dropping checkpoint task because the store is closed", e);
         }
     }
 
@@ -40,7 +40,7 @@ final class SerialQueue {
             try {
                 task.run();
             } catch (RuntimeException | Error e) {
-                LOG.error("work on checkpoints has failed", e);
+                LOG.error("Checkpoint task failed", e);
             }
         }
     }

@@ -2,15 +2,15 @@
 package io.headrace.persistence.rocksdb;
 
 /**
- * Bytes that are stored in a chunk.
+ * Describes a checkpoint file that is stored in a chunk.
  *
- * @param name of the file in a database's directory; empty if it is none
- * @param chunk name of the chunk, which holds them and nothing else
- * @param length in bytes
- * @param crc their CRC32C
+ * @param name the file name in the database directory, or empty if this is not a database file
+ * @param chunk the name of the chunk, which contains only this file
+ * @param length the length in bytes
+ * @param crc the CRC32C of the content
  */
 record StoredFile(String name, String chunk, long length, int crc) {
-    /** Appended to the name of a chunk for its second copy. Checkpoints of version 0.1.0 have no copies. */
+    /** Chunk name suffix for the second copy. Checkpoints written by version 0.1.0 have no second copies. */
     static final String COPY_SUFFIX = ".copy";
 
     StoredFile copy() {

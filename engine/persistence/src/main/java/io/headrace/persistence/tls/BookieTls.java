@@ -19,30 +19,30 @@ import org.apache.bookkeeper.tls.SecurityHandlerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts connections between bookies and their clients, both of which show a certificate. BookKeeper's own factory does the
- * same, but only with Bouncy Castle, which nothing else here needs. Made by BookKeeper, which finds it by name.
+ * Creates mutual TLS handlers for connections between bookies and their clients. BookKeeper's built-in factory is
+ * equivalent, but requires Bouncy Castle, which is otherwise not needed. BookKeeper instantiates this class by name.
  */
 public final class BookieTls implements SecurityHandlerFactory {
     private @Nullable SslContext context;
     private @Nullable ByteBufAllocator allocator;
 
-    /** BookKeeper looks for the handler under this name. */
+    /** Returns the name under which BookKeeper looks up the handler. */
     @Override
     public String getHandlerName() {
         return "tls";
     }
 
     @Override
-    @SuppressWarnings("rawtypes") // as BookKeeper declares it
+    @SuppressWarnings("rawtypes") // BookKeeper's interface uses the raw type
     public void init(NodeType type, AbstractConfiguration configuration, ByteBufAllocator memory)
             throws SecurityException {
         Path certificate = Path.of(configuration.getString(ProcessCertificate.FILE));
         try {
             KeyManager keys = new FileKeyManager(certificate);
             SslContextBuilder builder = type == NodeType.Client
-                    // BookKeeper does not tell the name that a bookie has been looked up by.
+                    // BookKeeper does not provide the bookie's host name, so it cannot be verified.
                     ? SslContextBuilder.forClient().keyManager(keys).endpointIdentificationAlgorithm(null)
-                    // The answer that lets the client begin is not encrypted yet.
+                    // The StartTLS response is sent in plaintext.
                     : SslContextBuilder.forServer(keys).startTls(true);
             context = builder.trustManager(new File(configuration.getString(ProcessCertificate.AUTHORITY)))
                     .clientAuth(ClientAuth.REQUIRE)
@@ -50,7 +50,7 @@ public final class BookieTls implements SecurityHandlerFactory {
                     .build();
             allocator = memory;
         } catch (IOException | IllegalArgumentException e) {
-            throw new SecurityException("the certificate in " + certificate + " cannot be used", e);
+            throw new SecurityException("failed to load the certificate from " + certificate, e);
         }
     }
 

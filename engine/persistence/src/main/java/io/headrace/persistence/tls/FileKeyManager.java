@@ -21,17 +21,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Shows the certificate that is in a file now, so that it can be replaced while the process runs. A damaged one leaves the former in
- * use. Thread-safe; it reads the file on the thread of a handshake, once a second at most.
+ * A key manager that reloads its certificate when the file changes, allowing rotation without a restart. If the new
+ * file is invalid, the previous certificate remains in use. Thread-safe. The file is checked on the handshake thread,
+ * at most once per second.
  */
 final class FileKeyManager extends X509ExtendedKeyManager {
     private static final Logger LOG = LoggerFactory.getLogger(FileKeyManager.class);
     private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * What was in the file at some time.
+     * One version of the file's content.
      *
-     * @param alias differs from that of what was there before, since a handshake asks for each part by itself
+     * @param alias differs between versions, because a handshake fetches the key and the chain separately
      */
     private record Pair(String alias, PrivateKey key, List<X509Certificate> chain) {}
 
@@ -41,7 +42,7 @@ final class FileKeyManager extends X509ExtendedKeyManager {
     private Pair present;
     private Pair former;
 
-    /** @throws IOException if there is no certificate with its private key in the file */
+    /** @throws IOException if the file does not contain a certificate and its private key */
     FileKeyManager(Path path) throws IOException {
         this.file = path.toFile();
         this.modified = file.lastModified();
@@ -53,12 +54,12 @@ final class FileKeyManager extends X509ExtendedKeyManager {
         try {
             List<X509Certificate> chain = PemReader.readCertificateChain(file);
             if (chain.isEmpty()) {
-                throw new IOException("there is no certificate in " + file);
+                throw new IOException("no certificate found in " + file);
             }
             return new Pair(Long.toString(modified), PemReader.loadPrivateKey(file, Optional.empty()), chain);
         } catch (GeneralSecurityException e) {
-            // The cause could quote the key.
-            throw new IOException("the certificate or the private key in " + file + " is damaged");
+            // Omit the cause, because its message could contain key material.
+            throw new IOException("invalid certificate or private key in " + file);
         }
     }
 
@@ -80,9 +81,9 @@ final class FileKeyManager extends X509ExtendedKeyManager {
             Pair next = read();
             former = present;
             present = next;
-            LOG.info("new connections within the cluster get the certificate in {}", file);
+            LOG.info("Reloaded the certificate for new intra-cluster connections from {}", file);
         } catch (IOException e) {
-            LOG.error("the former certificate stays in use: {}", e.getMessage());
+            LOG.error("Failed to reload the certificate, keeping the previous one: {}", e.getMessage());
         }
     }
 

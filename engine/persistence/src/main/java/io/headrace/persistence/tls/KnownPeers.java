@@ -9,8 +9,9 @@ import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.proto.BookieConnectionPeer;
 
 /**
- * Has a bookie answer only those who have shown a certificate. Without this it would also serve clients that do not ask for
- * encryption. BookKeeper's own provider wants a role in each certificate, too, which not every authority writes there.
+ * Restricts a bookie to clients that have presented a certificate. Otherwise the bookie would also serve clients that
+ * never request TLS. BookKeeper's built-in provider additionally requires a role in each certificate, which not every
+ * CA includes.
  */
 public final class KnownPeers implements BookieAuthProvider.Factory {
 
@@ -25,7 +26,7 @@ public final class KnownPeers implements BookieAuthProvider.Factory {
     @Override
     public BookieAuthProvider newProvider(BookieConnectionPeer peer, GenericCallback<Void> decided) {
         return new BookieAuthProvider() {
-            /** Called after each handshake, failed ones too. */
+            /** Called after every handshake, including failed ones. */
             @Override
             public void onProtocolUpgrade() {
                 boolean isKnown =

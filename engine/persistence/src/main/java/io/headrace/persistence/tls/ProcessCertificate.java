@@ -14,12 +14,12 @@ import org.apache.zookeeper.client.ZKClientConfig;
 import org.apache.zookeeper.server.NettyServerCnxnFactory;
 
 /**
- * By what a process of a cluster is known to the others, and by what it knows them. Whoever has no certificate of the same
- * authority is refused by all of them.
+ * The certificate and CA that a cluster process uses for mutual TLS. Peers without a certificate from the same CA are
+ * rejected.
  *
- * @param file PEM file with the certificate of this process, those of authorities between, and its private key (PKCS #8, not
- *     encrypted)
- * @param authority PEM file with the certificate of the cluster's authority
+ * @param file the PEM file with this process's certificate, any intermediate certificates, and its private key
+ *     (unencrypted PKCS #8)
+ * @param authority the PEM file with the cluster's CA certificate
  */
 public record ProcessCertificate(Path file, Path authority) {
     static final String FILE = "headrace.certificate";
@@ -28,12 +28,12 @@ public record ProcessCertificate(Path file, Path authority) {
     private static final String ZOOKEEPER = "zookeeper.";
     private static final String PEM = "PEM";
 
-    /** Has ZooKeeper's clients and servers read certificates again when the files have changed. */
+    /** System property that makes ZooKeeper clients and servers reload certificates when the files change. */
     private static final String RELOAD = "zookeeper.client.certReload";
 
     /**
-     * Has this process encrypt all its connections to ZooKeeper from now on. That cannot be said for a single client, because
-     * BookKeeper makes some of its own.
+     * Enables TLS for all subsequent ZooKeeper connections from this process. This cannot be configured per client,
+     * because BookKeeper creates ZooKeeper clients internally.
      */
     public void useWithZooKeeper() {
         System.setProperty(ZKClientConfig.SECURE_CLIENT, "true");
@@ -43,8 +43,8 @@ public record ProcessCertificate(Path file, Path authority) {
     }
 
     /**
-     * The settings of a ZooKeeper server that encrypts connections to clients and to its peers. To have it notice new certificates,
-     * this also sets a property of the process.
+     * Returns the ZooKeeper server settings that enable TLS for client and quorum connections. Also sets the system
+     * property that enables certificate reloading.
      */
     public Map<String, String> ofZooKeeperServer() {
         System.setProperty(RELOAD, "true");
@@ -72,9 +72,10 @@ public record ProcessCertificate(Path file, Path authority) {
     }
 
     /**
-     * Shows the certificate that is in the file now, so that new connections get another one without a restart.
+     * Returns a key manager that reloads the certificate file, so that new connections use a rotated certificate
+     * without a restart.
      *
-     * @throws UncheckedIOException if there is no certificate with its private key in the file
+     * @throws UncheckedIOException if the file does not contain a certificate and its private key
      */
     public X509ExtendedKeyManager keys() {
         try {
@@ -84,7 +85,7 @@ public record ProcessCertificate(Path file, Path authority) {
         }
     }
 
-    /** Has a bookie, or a client of bookies, encrypt its connections. */
+    /** Enables TLS in a bookie or BookKeeper client configuration. */
     public void addTo(AbstractConfiguration<?> configuration) {
         configuration.setProperty(FILE, file.toString());
         configuration.setProperty(AUTHORITY, authority.toString());

@@ -12,12 +12,15 @@ import javax.net.ssl.TrustManagerFactory;
 import org.apache.zookeeper.common.X509Util;
 
 /**
- * Encrypts connections between the servers of ZooKeeper, with the certificate that is in the file now. ZooKeeper itself misses a new one if a
- * link on the way to the file is replaced, which is how Kubernetes changes a secret: see {@code findings/zookeeper-linked-certificate.sh}.
- * Made by ZooKeeper, which finds it by name.
+ * Supplies an SSL context with certificate reloading for ZooKeeper quorum connections. ZooKeeper's built-in reloading
+ * misses changes made by replacing a symbolic link in the path, which is how Kubernetes updates secrets; see
+ * {@code findings/zookeeper-linked-certificate.sh}. ZooKeeper instantiates this class by name.
  */
 public final class QuorumTls implements Supplier<SSLContext> {
-    /** ZooKeeper makes properties of the process of what {@link ProcessCertificate#ofZooKeeperServer} returns. */
+    /**
+     * ZooKeeper exposes the quorum settings from {@link ProcessCertificate#ofZooKeeperServer} as system properties with
+     * this prefix.
+     */
     private static final String SETTINGS = "zookeeper.ssl.quorum.";
 
     @Override
@@ -33,7 +36,7 @@ public final class QuorumTls implements Supplier<SSLContext> {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("the certificate in " + authority + " cannot be used", e);
+            throw new IllegalStateException("failed to load the CA certificate from " + authority, e);
         }
     }
 }

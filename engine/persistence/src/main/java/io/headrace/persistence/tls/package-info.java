@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * How the processes of a cluster encrypt their connections to ZooKeeper and bookies, and how they know each other there:
- * settings of ZooKeeper and BookKeeper, and the classes that these name.
+ * Mutual TLS for connections to ZooKeeper and bookies: the ZooKeeper and BookKeeper settings, and the plugin classes
+ * that they reference. The plugins run on ZooKeeper's and BookKeeper's threads.
  */
 @NullMarked
 package io.headrace.persistence.tls;

@@ -22,10 +22,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("long")
 final class AutoRecoveryTest {
-    /** In several ledgers, the last of which stays open. */
+    /** Enough to span several ledgers, the last of which stays open. */
     private static final int FRAMES = 55;
 
-    /** The two names of the loopback address stand for two racks. */
+    /** Two names for the loopback address simulate two racks. */
     private static final String RACK_A = "127.0.0.1";
 
     private static final String RACK_B = "localhost";

@@ -27,7 +27,7 @@ class BookKeeperLogStoreTest extends LogStoreContract {
     private static TestEnsemble ensemble;
     private static BookKeeperLogStore store;
 
-    /** Rolls over every 10 frames or so. */
+    /** Rolls over about every 10 frames. */
     private static BookKeeperLogStore rolling;
 
     @BeforeAll
@@ -66,7 +66,7 @@ class BookKeeperLogStoreTest extends LogStoreContract {
     }
 
     @Test
-    @SuppressWarnings("try") // the client's close() can be interrupted
+    @SuppressWarnings("try") // BookKeeper.close() throws InterruptedException
     void aClientThatThrowsLeavesNobodyWaiting() throws InterruptedException {
         LogOptions options = LogOptions.of(ensemble.connectString());
         BookKeeperLogStore.Connecting connecting = () -> new BookKeeper(BookKeeperLogStore.configuration(options)) {
@@ -80,7 +80,7 @@ class BookKeeperLogStoreTest extends LogStoreContract {
                     AsyncCallback.CreateCallback created,
                     Object context,
                     Map<String, byte[]> properties) {
-                throw new IllegalStateException("as the test wants it");
+                throw new IllegalStateException("injected failure");
             }
         };
         try (BookKeeperLogStore throwing = BookKeeperLogStore.connect(options, connecting);
@@ -89,7 +89,7 @@ class BookKeeperLogStoreTest extends LogStoreContract {
         }
     }
 
-    /** Of a thousand bytes each, and 64 KiB are asked for at a time. */
+    /** Frames are 1,000 bytes each, and each read requests 64 KiB. */
     @Test
     void readsComeToBringAsManyFramesAsTheyMay() {
         try (TestLog log = new TestLog("long")) {

@@ -14,7 +14,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 final class BookieAddressLookupTest {
-    /** The order of events when a read-only bookie becomes writable: the new registration first, then the deletion. */
+    /**
+     * Simulates a read-only bookie becoming writable: the new registration is created before the old one is deleted.
+     */
     @Test
     @Timeout(60)
     void resolvesBookieThatHasBecomeWritableAgain(@TempDir Path directory) throws Exception {

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A bookie that asks for certificates. Its ZooKeeper does not, so that everybody finds it. */
+/**
+ * Tests a bookie that requires client certificates. ZooKeeper runs without TLS, so that every client can discover the
+ * bookie.
+ */
 final class BookieCertificateTest {
     private static final InetAddress HOST = InetAddress.getLoopbackAddress();
 
@@ -47,7 +50,7 @@ final class BookieCertificateTest {
                 assertThatCode(() -> write(anybody.withCertificate(own))).doesNotThrowAnyException();
                 assertRefused(anybody);
                 assertRefused(anybody.withCertificate(Optional.of(foreign)));
-                // It would trust the bookie.
+                // This client trusts the bookie, but its certificate is from a different CA.
                 assertRefused(anybody.withCertificate(Optional.of(
                         new ProcessCertificate(foreign.file(), own.orElseThrow().authority()))));
             } finally {

@@ -22,7 +22,7 @@ import java.util.function.UnaryOperator;
 import org.apache.commons.io.FileUtils;
 import org.apache.zookeeper.ZooKeeper;
 
-/** A ZooKeeper server and numbered bookies in this process. A bookie keeps its port and directory across restarts. */
+/** An in-process ZooKeeper server with numbered bookies. Each bookie keeps its port and directory across restarts. */
 final class BookieCluster {
     private final Path directory;
     private final TestZooKeeper server;
@@ -45,7 +45,7 @@ final class BookieCluster {
         return LogOptions.of(server.connectString()).withQuorums(write, write, ack);
     }
 
-    /** The reasons for which running bookies have asked to be stopped. */
+    /** Returns the fatal errors reported by running bookies. */
     Queue<String> failures() {
         return failures;
     }
@@ -96,7 +96,7 @@ final class BookieCluster {
                 directory.resolve("backup-" + bookie).toFile(), disk(bookie).toFile());
     }
 
-    /** Opens a log, and retries while it is unavailable, as the host of a partition does. */
+    /** Opens a log, retrying while it is unavailable, as a partition host does. */
     static PartitionLog openWithRetry(TestLog logs, BookKeeperLogStore store) throws InterruptedException {
         while (true) {
             try {

@@ -34,7 +34,7 @@ final class BookieRacksTest {
                 .containsExactly("/default-region/a", "/east/b", "/default-region/default-rack");
     }
 
-    /** Bookies of even numbers are in one rack, the others in the other. */
+    /** Even-numbered bookies are in one rack and odd-numbered bookies in the other. */
     @Test
     void eachLedgerIsInBothRacks() throws Exception {
         HashedWheelTimer timer = new HashedWheelTimer();

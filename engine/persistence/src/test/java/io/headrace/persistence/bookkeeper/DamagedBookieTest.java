@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Bookies that restart with less data than they have acknowledged. */
+/** Tests bookies that restart after losing acknowledged data. */
 @Tag("long")
 @Timeout(120)
 final class DamagedBookieTest {
@@ -73,7 +73,7 @@ final class DamagedBookieTest {
             cluster.stop(1);
 
             logs.assertOpeningFails(store, LogException.Kind.UNAVAILABLE);
-            // Two ids resolve to one process, which must not acknowledge for both.
+            // Two IDs resolve to the same process, which must not acknowledge for both.
             assertThatThrownBy(store::verifyWritable).isInstanceOf(LogException.class);
 
             cluster.start(1);
@@ -101,7 +101,7 @@ final class DamagedBookieTest {
         }
     }
 
-    /** The frames are on two of three bookies. One of the two is rolled back, so two bookies lack them. */
+    /** The frames are on two of three bookies. One of those is rolled back, so they are missing from two bookies. */
     @Test
     void rolledBackBookieAndLaggingBookieDoNotEndRecovery() throws Exception {
         backUp();
@@ -149,7 +149,7 @@ final class DamagedBookieTest {
             client.openLedger(writer.getId(), DigestType.CRC32C, EMPTY).close();
             client.deleteLedger(writer.getId());
             cluster.stop(0);
-            // As after garbage collection, the disk has no trace of the ledger.
+            // Remove all traces of the ledger from the disk, as garbage collection would.
             cluster.restore(0);
             cluster.start(0);
             await(() -> !client.getBookieInfo().isEmpty());
@@ -219,7 +219,7 @@ final class DamagedBookieTest {
     }
 
     private void assertRefusesToStart() {
-        // A supervisor that retries must not get past the check.
+        // The check must also fail when a supervisor restarts the bookie.
         for (int attempt = 0; attempt < 2; attempt++) {
             assertThatThrownBy(() -> cluster.start(0))
                     .isInstanceOf(EnsembleException.class)
@@ -240,7 +240,10 @@ final class DamagedBookieTest {
         cluster.start(0);
     }
 
-    /** Clients resolve the previous id to the address of the new bookie, as they do with a stale cache. */
+    /**
+     * Replaces the bookie but keeps its registration, so that the previous ID resolves to the new bookie, as with a
+     * stale cache.
+     */
     private void replaceAndKeepRegistration() throws Exception {
         String path = "/ledgers/available/" + cluster.id(0);
         byte[] registration = cluster.zooKeeper().getData(path, false, null);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compare-and-set over a connection that loses requests and answers. */
+/** Tests compare-and-set over a connection that drops requests and responses. */
 class DescriptorNodesTest {
     private static final int SESSION_MILLIS = 30_000;
 
@@ -96,7 +96,7 @@ class DescriptorNodesTest {
         assertThat(outcome.stored()).isEqualTo(new DescriptorNodes.Stored(winner, 0));
     }
 
-    /** As when a write was given up, sent again on a new connection, and had arrived all the same. */
+    /** Simulates a write that is retried on a new connection although the first attempt was applied. */
     @Test
     void aWriteThatMeetsItselfIsRecognised() {
         DescriptorNodes.Stored stored = read();
@@ -130,7 +130,7 @@ class DescriptorNodesTest {
         CompletableFuture<ZooKeeper> replaced = new CompletableFuture<>();
         ZooKeeperSession.Connecting connecting = watcher -> {
             if (attempts.incrementAndGet() == 2) {
-                throw new OutOfMemoryError("unable to create a thread, as the test wants it");
+                throw new OutOfMemoryError("injected failure: unable to create thread");
             }
             ZooKeeper client = new ZooKeeper(ensemble.connectString(), SESSION_MILLIS, watcher);
             if (attempts.get() == 3) {

@@ -12,7 +12,7 @@ class EntriesPerReadTest {
     private final EntriesPerRead entriesPerRead = new EntriesPerRead();
     private int reads;
 
-    /** Reads all entries from one on; returns how many bytes were fetched for that. */
+    /** Reads all entries starting at {@code from} and returns the total bytes fetched. */
     private long fetch(int[] sizes, int from) {
         long average = Arrays.stream(sizes).asLongStream().sum() / sizes.length;
         long fetched = 0;

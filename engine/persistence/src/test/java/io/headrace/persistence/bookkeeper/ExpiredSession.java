@@ -6,11 +6,14 @@ import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 
-/** Lets the session of a ZooKeeper client end as if it had not been heard of for too long. */
+/** Forces a ZooKeeper session to expire. */
 final class ExpiredSession {
     private ExpiredSession() {}
 
-    /** A second client of the same session closes it for both; not before it is connected, or it closes nothing. */
+    /**
+     * Expires the session by closing a second client that shares it. The second client must connect first, or closing
+     * it has no effect.
+     */
     static void of(ZooKeeper client, String connectString) throws Exception {
         CompletableFuture<Void> connected = new CompletableFuture<>();
         ZooKeeper second = new ZooKeeper(

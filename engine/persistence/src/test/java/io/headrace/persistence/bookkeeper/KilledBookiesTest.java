@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three bookies, all killed at once while they are written to: whatever was acknowledged must be there afterwards.
- * {@code -Dbookies.kills=100} does it as often.
+ * Kills three bookies simultaneously during writes and verifies that no acknowledged frame is lost. Set the number of
+ * iterations with, for example, {@code -Dbookies.kills=100}.
  */
 @Tag("long")
 final class KilledBookiesTest {
@@ -37,7 +37,9 @@ final class KilledBookiesTest {
 
     private static final int FRAME_BYTES = 20_000;
 
-    /** In all logs between two kills: the bookies write their entry logs after every 1,700 or so. */
+    /**
+     * Maximum frames across all logs between two kills. The bookies flush their entry logs about every 1,700 frames.
+     */
     private static final int MOST_FRAMES = 4_000;
 
     private static final long ROLL_BYTES = 8L << 20;
@@ -114,18 +116,18 @@ final class KilledBookiesTest {
         bookies.clear();
     }
 
-    /** A log, and what is known of it. */
+    /** A log and its expected state. */
     private static final class Written {
         private final TestLog frames;
         private final Deque<CompletableFuture<Done>> appending = new ArrayDeque<>();
 
-        /** Null until it has been opened. */
+        /** Null until the log is opened. */
         private @Nullable PartitionLog log;
 
-        /** The last frame that must be there. */
+        /** The last frame that must survive. */
         private long acknowledged;
 
-        /** The first frame that was written after the last kill but one: those before are truncated. */
+        /** The first frame written after the second-to-last kill. Earlier frames are truncated. */
         private long oldest = 1;
 
         private long nextOldest = 1;
@@ -134,7 +136,7 @@ final class KilledBookiesTest {
             frames = new TestLog(partition, FRAME_BYTES);
         }
 
-        /** Opens the log, and reads all that it has. */
+        /** Opens the log and verifies all of its frames. */
         void verify(BookKeeperLogStore store) throws InterruptedException {
             PartitionLog opened = BookieCluster.openWithRetry(frames, store);
             long end = opened.nextFrame();
@@ -155,7 +157,7 @@ final class KilledBookiesTest {
             appending.add(frames.appending(Objects.requireNonNull(log)));
         }
 
-        /** Closes the log, and remembers what was acknowledged until now. */
+        /** Closes the log and records which frames have been acknowledged. */
         void close() {
             while (!appending.isEmpty() && isAcknowledged(appending.remove())) {
                 acknowledged++;

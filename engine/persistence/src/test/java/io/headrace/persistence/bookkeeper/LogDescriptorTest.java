@@ -21,7 +21,10 @@ class LogDescriptorTest {
             List.of(new Checkpoint("42", 11)),
             List.of(new LedgerRef(3, 9), new LedgerRef(5, 1L << 40)));
 
-    /** {@link #DESCRIPTOR} with an older checkpoint as format version 2 stores it. Never change: nodes like this exist. */
+    /**
+     * {@link #DESCRIPTOR} plus an older checkpoint, encoded in format version 2. Do not change: existing znodes use
+     * this format.
+     */
     private static final String VERSION_2 = "48524c44" + "02" + "0000000000000007" + "0123456789abcdeffedcba9876543210"
             + "000000000000000c" + "02" + "000000000000000b" + "0002" + "3432" + "0000000000000004" + "0003" + "612f62"
             + "00000002" + "0000000000000003" + "0000000000000009" + "0000000000000005" + "0000010000000000"
@@ -59,7 +62,7 @@ class LogDescriptorTest {
     void aNewerFormatIsRefusedByName() {
         byte[] newer = DESCRIPTOR.encode();
         newer[4] = 4;
-        assertThatThrownBy(() -> LogDescriptor.decode(newer)).hasMessageContaining("version is 4");
+        assertThatThrownBy(() -> LogDescriptor.decode(newer)).hasMessageContaining("unsupported format version 4");
     }
 
     @Test

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What happens to descriptors and ledgers underneath a log. */
+/** Tests how descriptors and ledgers are handled during failover, rollover and truncation. */
 class LogTakeOverTest {
     private static final int MAX_PENDING_BYTES = 2 << 20;
 
@@ -47,7 +47,7 @@ class LogTakeOverTest {
     private static TestEnsemble ensemble;
     private static BookKeeperLogStore store;
 
-    /** The same logs, seen by another process. */
+    /** A second store for the same logs, simulating another process. */
     private static BookKeeperLogStore another;
 
     private final TestLog logs = new TestLog("test-" + UUID.randomUUID());
@@ -88,7 +88,10 @@ class LogTakeOverTest {
         logs.read(log, 95, 100);
     }
 
-    /** A log of its own for each step: on one log each round would add a ledger, and so a step, and never reach the end. */
+    /**
+     * Uses a separate log per iteration. With a shared log, each iteration would add a ledger and thus a step, so the
+     * test would never finish.
+     */
     @Test
     void anOwnerThatVanishesAtAnyStepOfOpeningLeavesALogThatOpens() {
         boolean opened = false;
@@ -115,7 +118,10 @@ class LogTakeOverTest {
         logs.read(next, 1, 25);
     }
 
-    /** Owners follow each other while each writes on and rolls over: what was acknowledged stays, in its place. */
+    /**
+     * Ownership changes repeatedly during writes and rollovers. Acknowledged frames must survive at their original
+     * positions.
+     */
     @Test
     void takeOversWhileTheFormerOwnerWritesKeepWhatWasAcknowledged() {
         PartitionLog owner = logs.open(store);
@@ -157,7 +163,7 @@ class LogTakeOverTest {
         logs.read(logs.open(store), 1, 57);
     }
 
-    /** As after a pause of the process: the answers to its appends are overdue before it learns of the next owner. */
+    /** Simulates a process pause: appends time out before the owner detects that it has been replaced. */
     @Test
     void anOwnerWhoseAppendsAreOverdueLearnsThatItWasReplaced() throws InterruptedException {
         LogOptions options = LogOptions.of(ensemble.connectString()).withTimeouts(1, 15_000);
@@ -171,8 +177,8 @@ class LogTakeOverTest {
     }
 
     /**
-     * The log fails, but asks first who owns it. Meanwhile late answers arrive, and the next ledger could take over, although
-     * the frames that were appended since are in none.
+     * Before failing, the log checks its ownership. Late acknowledgements during that check could complete a rollover,
+     * even though the frames appended in the meantime are not in any ledger.
      */
     @Test
     void whatIsAcknowledgedWhileTheCauseOfAFailureIsSoughtIsThere() throws Exception {
@@ -202,7 +208,7 @@ class LogTakeOverTest {
                     answers.add(logs.appending(log));
                     return descriptor().ledgers().size() > ledgers;
                 });
-                logs.truncate(log, 1); // so the log knows that the next ledger has its name
+                logs.truncate(log, 1); // waits for the descriptor update that adds the next ledger
                 zooKeeper.shut();
                 for (long bytes = 0; bytes <= 2 * MAX_PENDING_BYTES; bytes += TestLog.FRAME_BYTES) {
                     answers.add(logs.appending(log));
@@ -228,7 +234,7 @@ class LogTakeOverTest {
         }
     }
 
-    /** Stands between a client and its bookies, and keeps appends back for a while. */
+    /** Intercepts bookie requests and delays appends until they are released. */
     private static final class DelayedAppends {
         private final List<Callable<Object>> kept = new ArrayList<>();
         private boolean isKeeping;
@@ -265,7 +271,7 @@ class LogTakeOverTest {
                         method.getName().equals("addEntry") ? null : method.invoke(bookies, arguments));
     }
 
-    /** As the copying of a lost bookie's data leaves it. */
+    /** Simulates re-replication of a lost bookie, which closes the ledger. */
     @Test
     void aLedgerThatIsClosedWithoutANewOwnerCostsTheOwnerNothingButAnotherOpening() {
         PartitionLog log = logs.open(store);
@@ -277,7 +283,7 @@ class LogTakeOverTest {
         logs.read(logs.open(store), 1, 3);
     }
 
-    /** Only the epoch is raised, so the bookies acknowledge as if they had forgotten the fence. */
+    /** Only the epoch is incremented, so the bookies acknowledge as if they had lost the fenced state. */
     @Test
     void ownerWithExpiredLeaseDoesNotAcknowledge() throws Exception {
         int leaseMillis = 4_000;
@@ -303,7 +309,10 @@ class LogTakeOverTest {
                         .isEqualTo(kind));
     }
 
-    /** How many were acknowledged: the first ones, and all others must have been refused because of the next owner. */
+    /**
+     * Returns the number of acknowledged appends, asserting that they form a prefix and that the rest failed with
+     * FENCED.
+     */
     private int inOrder(List<CompletableFuture<Done>> answers) {
         int acknowledged = 0;
         int refused = 0;
@@ -312,7 +321,7 @@ class LogTakeOverTest {
                 logs.await(answer);
                 acknowledged++;
                 assertThat(refused)
-                        .as("refused before one that was acknowledged")
+                        .as("appends rejected before an acknowledged append")
                         .isZero();
             } catch (LogException e) {
                 assertThat(e.kind()).as(e.getMessage()).isEqualTo(LogException.Kind.FENCED);
@@ -326,7 +335,7 @@ class LogTakeOverTest {
     void aLedgerThatWasNamedButNeverUsedDoesNotCount() {
         PartitionLog log = logs.open(store);
         logs.append(log, 3);
-        // As an owner leaves it that vanished while it rolled over, with frames 4 and 5 in flight.
+        // Simulate an owner that crashed during rollover with frames 4 and 5 in flight.
         LogDescriptor rolling = descriptor();
         List<LedgerRef> ledgers = new ArrayList<>(rolling.ledgers());
         ledgers.add(new LedgerRef(emptyLedger(), 6));
@@ -347,7 +356,7 @@ class LogTakeOverTest {
         write(intact.withLedgers(ledgers));
         logs.assertOpeningFails(store, LogException.Kind.CORRUPT);
 
-        // Nothing was deleted: repaired, the log opens.
+        // Nothing was deleted, so the log opens once the descriptor is repaired.
         ledgers.add(2, lost);
         write(descriptor().withLedgers(ledgers));
         logs.read(logs.open(store), 1, 50);
@@ -412,7 +421,7 @@ class LogTakeOverTest {
         logs.read(logs.open(store), 2, 6);
     }
 
-    /** BookKeeper's client as it comes would repeat the request after the timeout of a session, which is an hour here. */
+    /** The default BookKeeper client would retry only after the session timeout, which is one hour in this test. */
     @Test
     void aLedgerIsCreatedAlthoughTheConnectionToZooKeeperBreaks() throws Exception {
         try (LossyProxy zooKeeper = LossyProxy.to(ensemble.connectString());
@@ -431,8 +440,8 @@ class LogTakeOverTest {
                 BookKeeperLogStore cutOff = BookKeeperLogStore.connect(
                         LogOptions.of(zooKeeper.address()).withRollBytes(10_000))) {
             PartitionLog log = logs.open(cutOff);
-            logs.append(log, 6); // so the next ledger is created
-            // ZooKeeper answers in order: when a later ledger is there, so is that.
+            logs.append(log, 6); // triggers creation of the next ledger
+            // ZooKeeper responds in order, so once a later ledger has been created, the log's next ledger exists too.
             logs.await(logs.<LedgerHandle>call(
                     callback -> cutOff.ledgers().create(logs.partition(), logs.loop(), callback)));
             zooKeeper.shut();
@@ -450,7 +459,7 @@ class LogTakeOverTest {
         }
     }
 
-    /** Opens with a loop that stops for good after some tasks; says whether the log was opened before that. */
+    /** Opens a log on an event loop that stops after {@code steps} tasks, and returns whether the open completed. */
     private static boolean openAndVanish(TestLog logs, int steps) {
         CompletableFuture<Boolean> end = new CompletableFuture<>();
         Loop mortal = new Loop() {

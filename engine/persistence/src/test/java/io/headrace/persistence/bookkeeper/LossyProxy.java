@@ -14,9 +14,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** Stands before a ZooKeeper server and, when told to, cuts a connection instead of passing on a write or its answer. */
+/** A ZooKeeper proxy that can drop the connection instead of forwarding a write request or its response. */
 public final class LossyProxy implements AutoCloseable {
-    /** ZooKeeper's numbers of the requests that are lost, as an operator's other requests must get through. */
+    /** ZooKeeper opcodes of the requests that may be dropped. All other requests must be forwarded. */
     private static final int CREATE = 1;
 
     private static final int DELETE = 2;
@@ -25,9 +25,9 @@ public final class LossyProxy implements AutoCloseable {
 
     public enum Loss {
         NOTHING,
-        /** The connection breaks before the server sees the request. */
+        /** The connection is dropped before the server receives the request. */
         REQUEST,
-        /** The connection breaks after the server has executed the request. */
+        /** The connection is dropped after the server has executed the request. */
         ANSWER
     }
 
@@ -58,18 +58,18 @@ public final class LossyProxy implements AutoCloseable {
         return "127.0.0.1:" + listening.getLocalPort();
     }
 
-    /** What is to be lost of the next write that comes. */
+    /** Drops the request or response of the next write. */
     public void lose(Loss loss) {
         lose(loss, "");
     }
 
-    /** Loses part of the next write to a ZooKeeper node whose path contains {@code pathPart}. */
+    /** Drops the request or response of the next write to a znode whose path contains {@code pathPart}. */
     public void lose(Loss loss, String pathPart) {
         path = pathPart;
         next.set(loss);
     }
 
-    /** Cuts all connections, and each that comes, until {@link #open}. */
+    /** Closes all connections and rejects new ones until {@link #open} is called. */
     public void shut() throws IOException {
         shut = true;
         for (Socket socket : sockets) {
@@ -81,7 +81,7 @@ public final class LossyProxy implements AutoCloseable {
         shut = false;
     }
 
-    /** How many connections were cut. */
+    /** Returns the number of connections dropped by injected losses. */
     public int losses() {
         return losses.get();
     }
@@ -182,14 +182,14 @@ public final class LossyProxy implements AutoCloseable {
         void run() throws IOException;
     }
 
-    /** Runs until its sockets are closed, by whomever. */
+    /** Runs a task on a daemon thread until its sockets are closed. */
     private void run(Piping piping) {
         Thread thread = new Thread(
                 () -> {
                     try {
                         piping.run();
                     } catch (IOException e) {
-                        // closed
+                        // Expected when a socket is closed.
                     }
                 },
                 "lossy-proxy");

@@ -29,16 +29,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Bookies end for good, one after the other. */
+/** Tests the permanent loss of successive bookies. */
 @Timeout(180)
 final class LostBookieTest {
-    /** In several ledgers, the last of which is still written to. */
+    /** Enough to span several ledgers, the last of which stays open. */
     private static final int FRAMES = 55;
 
     @TempDir
     private Path directory;
 
-    /** Those that are there, the oldest first. */
+    /** The running bookies, oldest first. */
     private final Deque<BookieMember> bookies = new ArrayDeque<>();
 
     private TestZooKeeper zooKeeper;
@@ -67,15 +67,15 @@ final class LostBookieTest {
             logs.append(log, FRAMES);
             bookies.remove().close();
             assertThat(LostBookie.recover(lost, options))
-                    .as("ledgers that only one bookie can have")
+                    .as("under-replicated ledgers with only one bookie running")
                     .isGreaterThan(2);
 
             startBookie("third");
             startBookie("fourth");
             assertThat(LostBookie.recover(lost, options)).isZero();
             bookies.remove().close();
-            // Who has had the log open all the time looks for the copies when a read has failed.
-            // A first read brings two frames.
+            // A log that stayed open discovers the new replicas only after a failed read. The first read fetches two
+            // frames.
             assertThatThrownBy(() -> logs.read(log, 1, 2)).isInstanceOf(LogException.class);
             logs.read(log, 1, 2);
             logs.read(logs.open(store), 1, FRAMES);
@@ -91,13 +91,13 @@ final class LostBookieTest {
             assertThat(isWritable(store)).isFalse();
             startBookie("second");
             while (!isWritable(store)) {
-                // The client may hear of the bookie later.
+                // The client discovers the bookie asynchronously.
                 Thread.onSpinWait();
             }
         }
     }
 
-    /** BookKeeper's client as it comes would try to connect for ten seconds, and an append may take nine here. */
+    /** BookKeeper's default connect timeout of ten seconds would exceed this test's nine-second append timeout. */
     @Test
     void aBookieWhoseAddressDoesNotAnswerIsReplaced() throws Exception {
         startBookie("first");
@@ -124,7 +124,7 @@ final class LostBookieTest {
         }
     }
 
-    /** Neither takes nor refuses connections, like a machine that is gone: its queue is full. */
+    /** Simulates an unreachable host: the accept backlog is full, so connections are neither accepted nor rejected. */
     private static final class SilentPort implements AutoCloseable {
         private final ServerSocket listening = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         private final List<SocketChannel> queued = new ArrayList<>();

@@ -23,7 +23,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Blocking steps on the log of one partition, for tests. A frame's content follows from its number. */
+/** Blocking test helper for one partition log. Frame content is derived from the frame number. */
 final class TestLog implements AutoCloseable {
     static final int FRAME_BYTES = 1_000;
 
@@ -69,7 +69,7 @@ final class TestLog implements AutoCloseable {
                         .isEqualTo(kind));
     }
 
-    /** Appends frames one after the other. */
+    /** Appends frames sequentially, waiting for each acknowledgement. */
     void append(PartitionLog log, int frames) {
         for (int i = 0; i < frames; i++) {
             await(appending(log));
@@ -90,9 +90,9 @@ final class TestLog implements AutoCloseable {
     }
 
     /**
-     * Reads frames and checks their content.
+     * Reads frames and verifies their content.
      *
-     * @return how many reads that took
+     * @return the number of reads performed
      */
     int read(PartitionLog log, long first, long last) {
         int reads = 0;

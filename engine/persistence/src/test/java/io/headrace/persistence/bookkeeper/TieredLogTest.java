@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A partition whose data has moved to files: bookies have none of its ledgers any more but the last ones. */
+/** Verifies that all but the most recent ledgers are deleted once a partition's data has moved to long-term storage. */
 class TieredLogTest {
     private static final String SEGMENT = "scope/stream/0.#epoch.0";
     private static final UUID WRITER = new UUID(1, 2);
@@ -80,15 +80,15 @@ class TieredLogTest {
                 ask(append(i));
                 seen.addAll(ledgers(store));
             }
-            assertThat(seen).as("ledgers that there were").hasSizeGreaterThan(8);
+            assertThat(seen).as("ledgers created").hasSizeGreaterThan(8);
             int number = APPENDS;
             long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(3);
             while (status.logBytes() > 0 || existing(ensemble, seen).size() > 3) {
                 assertThat(System.nanoTime()).as("%s", status).isLessThan(deadline);
-                // Longer each time: in the end all is stored before there is more.
+                // Increase the delay each time, so that tiering eventually catches up between appends.
                 TimeUnit.MILLISECONDS.sleep(10 + (number - APPENDS) / 10);
                 tick();
-                // A checkpoint follows what is logged.
+                // Checkpoints are triggered by log writes.
                 ask(append(++number));
             }
             assertThat(ledgers(store)).hasSizeLessThan(4);

@@ -1,6 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
-/** Tests against a real ZooKeeper and a real bookie in this process. */
+/** Tests for the BookKeeper log store, run against a real in-process ZooKeeper server and bookie. */
 @NullMarked
 package io.headrace.persistence.bookkeeper;
 

@@ -75,7 +75,7 @@ class DiskSpaceTest {
         CountDownLatch looks = new CountDownLatch(3);
         space.alsoLook(() -> {
             looks.countDown();
-            throw new IllegalStateException("as the test wants it");
+            throw new IllegalStateException("injected failure");
         });
         assertThat(looks.await(30, TimeUnit.SECONDS)).isTrue();
     }
@@ -99,7 +99,7 @@ class DiskSpaceTest {
         @Override
         public long usableBytes() throws IOException {
             if (fails) {
-                throw new IOException("no answer");
+                throw new IOException("injected failure");
             }
             return usable;
         }

@@ -1,6 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
-/** Tests of what is known of the local disk. */
+/** Tests for the local disk utilities. */
 @NullMarked
 package io.headrace.persistence.disk;
 

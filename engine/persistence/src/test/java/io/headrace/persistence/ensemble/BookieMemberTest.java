@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class BookieMemberTest {
     private static final int CONNECT_MILLIS = 5_000;
 
-    /** What bookies have reported that did nothing but start and end. */
+    /** Failures reported by the bookies. None are expected, since the tests only start and stop them. */
     private static final Queue<String> FAILURES = new ConcurrentLinkedQueue<>();
 
     @TempDir
@@ -72,11 +72,11 @@ final class BookieMemberTest {
     void aNameThatMeansAnotherAddressIsRefused() {
         assertThatThrownBy(() -> start(directory.resolve("other"), "127.0.0.1", "127.0.0.2"))
                 .isInstanceOf(EnsembleException.class)
-                .hasMessage("the advertised host 127.0.0.2 resolves to 127.0.0.2, but the bookie listens on"
-                        + " 127.0.0.1: make them the same, or let it listen on all addresses");
+                .hasMessage("advertised host 127.0.0.2 resolves to 127.0.0.2, but the bookie listens on 127.0.0.1;"
+                        + " use the same address for both, or listen on all addresses");
         assertThatThrownBy(() -> start(directory.resolve("other"), "127.0.0.1", "no.such.host.invalid"))
                 .isInstanceOf(EnsembleException.class)
-                .hasMessageContaining("the advertised host no.such.host.invalid cannot be resolved");
+                .hasMessageContaining("advertised host no.such.host.invalid cannot be resolved");
     }
 
     @Test
@@ -84,7 +84,7 @@ final class BookieMemberTest {
         Path data = directory.resolve("one,two");
         assertThatThrownBy(() -> start(data, "127.0.0.1", "127.0.0.1"))
                 .isInstanceOf(EnsembleException.class)
-                .hasMessageContaining("has a comma in its path");
+                .hasMessageContaining("contains a comma");
         assertThat(data).doesNotExist();
     }
 
@@ -125,7 +125,7 @@ final class BookieMemberTest {
         }
     }
 
-    /** As BookKeeper comes, it would sleep for 30 seconds first. */
+    /** With default settings, BookKeeper would wait 30 seconds before retrying. */
     @Test
     void aRegistrationThatIsLostIsRepeated() throws Exception {
         Path data = directory.resolve("registering");
@@ -146,7 +146,7 @@ final class BookieMemberTest {
         assertThatCode(() -> start(moved, 0).close()).doesNotThrowAnyException();
     }
 
-    /** As a loss of power leaves them soon after the first start. */
+    /** Simulates a power failure shortly after the first startup. */
     @Test
     void cookiesThatAreEmptyAreWrittenAgain() throws Exception {
         Path data = directory.resolve("empty-cookies");
@@ -157,7 +157,7 @@ final class BookieMemberTest {
         assertThatCode(() -> start(data, 0).close()).doesNotThrowAnyException();
     }
 
-    /** Killed when it had made the first cookie, and written nothing to it. */
+    /** Simulates a kill after the first cookie file was created but before it was written. */
     @Test
     void aFirstStartThatWasCutShortIsMadeAgain() throws Exception {
         Path data = directory.resolve("cut-short");
@@ -178,7 +178,7 @@ final class BookieMemberTest {
         return BookieMember.start(options, FAILURES::add);
     }
 
-    /** 127.0.0.{@code last} */
+    /** Returns the address 127.0.0.{@code last}. */
     private static InetAddress address(int last) throws IOException {
         return InetAddress.getByAddress(new byte[] {127, 0, 0, (byte) last});
     }

@@ -6,7 +6,7 @@ import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A bookie in a process of its own, which can be killed. It ends with the process that has started it, too. */
+/** Runs a bookie in a child process so that it can be killed. The child also exits when its parent does. */
 public final class BookieProcess implements AutoCloseable {
     private static final byte READY = '!';
 
@@ -16,7 +16,7 @@ public final class BookieProcess implements AutoCloseable {
         this.process = process;
     }
 
-    /** Begins to start a bookie on a free port of 127.0.0.1. */
+    /** Launches a bookie on a free loopback port without waiting for it to become ready. */
     public static BookieProcess begin(Path directory, String zooKeeper) throws IOException {
         List<String> command = List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -33,32 +33,32 @@ public final class BookieProcess implements AutoCloseable {
                 new ProcessBuilder(command).redirectError(Redirect.INHERIT).start());
     }
 
-    /** Returns when it serves. */
+    /** Blocks until the bookie is serving requests. */
     public void awaitReady() throws IOException {
         if (process.getInputStream().read() != READY) {
-            throw new IOException("the bookie has ended");
+            throw new IOException("bookie process exited before becoming ready");
         }
     }
 
-    /** Sends SIGKILL; returns at once. */
+    /** Sends SIGKILL and returns immediately. */
     public void kill() {
         process.destroyForcibly();
     }
 
-    /** Kills it, and returns when it has ended. */
+    /** Kills the process and waits for it to exit. */
     @Override
     public void close() {
         kill();
         process.onExit().join();
     }
 
-    /** The process. Arguments: directory, ZooKeeper. */
+    /** Entry point of the child process. The arguments are the data directory and the ZooKeeper connect string. */
     public static void main(String[] arguments) throws Exception {
         BookieMember bookie = TestEnsemble.startBookie(Path.of(arguments[0]), arguments[1]);
         System.out.write(READY);
         System.out.flush();
         while (System.in.read() >= 0) {
-            // The other end is closed when the process that has started this one ends.
+            // Standard input reaches EOF when the parent process exits.
         }
         bookie.close();
     }

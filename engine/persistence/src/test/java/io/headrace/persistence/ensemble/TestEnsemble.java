@@ -4,7 +4,7 @@ package io.headrace.persistence.ensemble;
 import java.net.InetAddress;
 import java.nio.file.Path;
 
-/** A ZooKeeper and a bookie in this process, on free ports of 127.0.0.1, with all data in one directory. */
+/** An in-process ZooKeeper server and bookie on free loopback ports, with all data under one directory. */
 public final class TestEnsemble implements AutoCloseable {
     private final TestZooKeeper zooKeeper;
     private final BookieMember bookie;
@@ -14,7 +14,7 @@ public final class TestEnsemble implements AutoCloseable {
         this.bookie = bookie;
     }
 
-    /** Starts both; returns when they serve. */
+    /** Starts both servers and blocks until they are ready. */
     public static TestEnsemble start(Path directory) throws InterruptedException {
         TestZooKeeper zooKeeper = TestZooKeeper.start(directory.resolve("zookeeper"));
         try {
@@ -25,19 +25,19 @@ public final class TestEnsemble implements AutoCloseable {
         }
     }
 
-    /** Starts a bookie on a free port of 127.0.0.1, for any ZooKeeper. */
+    /** Starts a bookie on a free loopback port, using the given ZooKeeper connect string. */
     public static BookieMember startBookie(Path directory, String zooKeeper) throws InterruptedException {
         InetAddress host = InetAddress.getLoopbackAddress();
         return BookieMember.start(
                 new BookieOptions(directory, zooKeeper, host, host.getHostAddress(), 0), reason -> {});
     }
 
-    /** Starts one more bookie. */
+    /** Starts an additional bookie. */
     public BookieMember startBookie(Path directory) throws InterruptedException {
         return startBookie(directory, connectString());
     }
 
-    /** Where ZooKeeper listens, as {@code host:port}: all that a client of either server needs. */
+    /** Returns the ZooKeeper address as {@code host:port}, for both ZooKeeper and BookKeeper clients. */
     public String connectString() {
         return zooKeeper.connectString();
     }

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 
-/** A ZooKeeper in this process, on a free port of 127.0.0.1. */
+/** An in-process ZooKeeper server on a free loopback port. */
 public final class TestZooKeeper implements AutoCloseable {
     private static final int TICK_MILLIS = 2_000;
     private static final int MAX_CONNECTIONS = 1_000;
@@ -20,7 +20,7 @@ public final class TestZooKeeper implements AutoCloseable {
         this.connections = connections;
     }
 
-    /** Starts it; returns when it serves. */
+    /** Starts the server and blocks until it is ready. */
     public static TestZooKeeper start(Path directory) throws InterruptedException {
         try {
             ServerCnxnFactory connections = ServerCnxnFactory.createFactory(
@@ -32,7 +32,7 @@ public final class TestZooKeeper implements AutoCloseable {
         }
     }
 
-    /** Where it listens, as {@code host:port}. */
+    /** Returns the server address as {@code host:port}. */
     public String connectString() {
         return "127.0.0.1:" + connections.getLocalPort();
     }

@@ -42,7 +42,8 @@ final class ZooKeeperMemberTest {
             LockSupport.parkNanos(1_000_000);
         }
         assertThat(files).isDirectoryContaining("glob:**/snapshot." + SNAPSHOTS);
-        // It writes a snapshot before it serves, and ends the process if its directory is gone by then.
+        // Wait for startup: ZooKeeper writes a snapshot before serving, and exits the JVM if its directory has been
+        // deleted.
         CountDownLatch connected = new CountDownLatch(1);
         ZooKeeper client = new ZooKeeper("127.0.0.1:" + port, 60_000, event -> connected.countDown());
         connected.await();
@@ -62,7 +63,7 @@ final class ZooKeeperMemberTest {
         }
     }
 
-    /** Each snapshot has a log of its own before it. */
+    /** Writes a series of snapshots, each preceded by a separate transaction log. */
     private static void writeHistory(Path directory) throws IOException {
         FileTxnSnapLog files = new FileTxnSnapLog(directory.toFile(), directory.toFile());
         DataTree tree = new DataTree();

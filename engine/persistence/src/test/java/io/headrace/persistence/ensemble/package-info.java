@@ -1,6 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
-/** Tests against a real ZooKeeper and a real bookie in this process. */
+/** Tests and fixtures that run real ZooKeeper servers and bookies. */
 @NullMarked
 package io.headrace.persistence.ensemble;
 

@@ -19,12 +19,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Directories that are not as the journal left them are refused with one sentence, and stay as they are. */
+/** Verifies that a corrupt journal directory is rejected with a single-line error and left unmodified. */
 class DamagedDirectoryTest {
     private static final int FILE_BYTES = 64 << 10;
     private static final int FRAME_BYTES = 10_000;
 
-    /** Some of them in the third file. */
+    /** Enough to reach the third file. */
     private static final int FRAMES = 14;
 
     @TempDir
@@ -92,7 +92,7 @@ class DamagedDirectoryTest {
             for (int frame = 1; frame <= FRAMES; frame++) {
                 owner.append(log, new byte[FRAME_BYTES]);
             }
-            // It waits for the background thread. Then nothing more reaches the disk.
+            // Opening a log waits for the background thread. After that, fail all writes to simulate a kill.
             owner.open(store, "segments-1");
             disk.failAfter(0);
         }

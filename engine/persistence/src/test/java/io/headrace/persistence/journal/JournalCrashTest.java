@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the journal has after the disk has failed and the power was cut, at any moment. */
+/** Tests journal recovery after disk and power failures at arbitrary points. */
 class JournalCrashTest {
     private static final int FILE_BYTES = 64 << 10;
     private static final int MAX_FRAME = 12 << 10;
@@ -89,7 +89,7 @@ class JournalCrashTest {
         assertThatThrownBy(() -> JournalRecovery.open(disk, FILE_BYTES)).hasMessageContaining("another journal");
     }
 
-    /** Such as events, which are left in a file that is written over. */
+    /** Stale event data in a reused file can look like a valid entry. */
     @Test
     void whatOnlyLooksLikeAnEntryIsNone() throws IOException {
         MemoryDirectory disk = new MemoryDirectory(1);
@@ -121,23 +121,23 @@ class JournalCrashTest {
         assertThat(JournalFormat.read(disk)).isEqualTo(new JournalFormat(42, 2));
         assertThat(LongStream.of(1, 2, 3).map(file -> ByteBuffer.wrap(disk.bytes(JournalFile.name(file)))
                         .getLong(JournalFile.SECTOR_BYTES + 8)))
-                .as("tags: the second and third XOR 0x2a")
+                .as("file tags, with the second and third masked by 0x2a")
                 .containsExactly(1L, 0x28L, 0x29L);
     }
 
-    /** A journal with the descriptor of one partition. */
+    /** Creates a journal with one partition descriptor. */
     private static JournaledPartition begin(MemoryDirectory disk) throws IOException {
         JournalRecovery.open(disk, FILE_BYTES);
         PartitionDescriptor.NEW.ofNextOwner().write(disk, "segments-0");
         return new JournaledPartition("segments-0", new FrameIndex(), PartitionDescriptor.NEW.ofNextOwner());
     }
 
-    /** A server on a bad disk, with what it may rely on. */
+    /** Simulates a server on a faulty disk and tracks which frames must survive. */
     private static final class Server {
         private final Random random;
         private final MemoryDirectory disk;
 
-        /** Frames that were committed, and after them those that may be lost. */
+        /** The committed frames, followed by uncommitted frames that may be lost. */
         private final Map<String, List<byte[]>> written = new HashMap<>();
 
         private final Map<String, Integer> committed = new HashMap<>();
@@ -175,7 +175,7 @@ class JournalCrashTest {
             } catch (DamagedException e) {
                 throw e;
             } catch (IOException e) {
-                assertThat(e).hasMessage("the disk has failed");
+                assertThat(e).hasMessage("simulated disk failure");
             }
             end();
         }
@@ -188,7 +188,10 @@ class JournalCrashTest {
             }
         }
 
-        /** Half of the time more is written beside the sync. That is not committed, whether the sync has taken it along or not. */
+        /**
+         * Writes and syncs frames. Half of the time, more frames are written during the sync; these are uncommitted
+         * even if the sync happens to persist them.
+         */
         private void write(Recovered recovered) throws IOException {
             Journal journal = recovered.journal();
             add(recovered);
@@ -213,7 +216,7 @@ class JournalCrashTest {
             committed.putAll(covered);
             for (JournaledPartition partition : recovered.partitions()) {
                 assertThat(partition.end() - 1)
-                        .as("what can be read")
+                        .as("readable frames")
                         .isEqualTo(covered.getOrDefault(partition.name(), 0).longValue());
             }
         }
@@ -253,7 +256,7 @@ class JournalCrashTest {
                     assertThat(ByteBufUtil.getBytes(read)).isEqualTo(frames.get(frame - 1));
                     read.release();
                 }
-                // What was not committed may be there or not, but that is decided now.
+                // Uncommitted frames may or may not survive, but the outcome is final after recovery.
                 frames.subList(found, frames.size()).clear();
                 committed.put(partition.name(), found);
             }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The journal keeps the contract of logs, on real files. */
+/** Runs the log store contract tests against a journal on real files. */
 class JournalLogStoreTest extends LogStoreContract {
     private static final long FILE_BYTES = 2 << 20;
 

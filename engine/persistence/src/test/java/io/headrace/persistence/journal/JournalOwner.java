@@ -16,7 +16,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
-/** Owns logs of partitions, on a loop of its own. Its methods return when the journal has answered. */
+/** Acts as the owner of partition logs on a dedicated event loop. Log operations block until they complete. */
 final class JournalOwner implements AutoCloseable {
     private final ExecutorService thread = Executors.newSingleThreadExecutor();
     private final Loop loop = new Loop() {
@@ -39,7 +39,7 @@ final class JournalOwner implements AutoCloseable {
         loop.execute(task);
     }
 
-    /** Returns when the loop has done what it had to. */
+    /** Waits until the event loop has run all previously queued tasks. */
     void awaitLoop() {
         this.<Done>ask(callback -> callback.done(Done.DONE));
     }
@@ -58,7 +58,7 @@ final class JournalOwner implements AutoCloseable {
         this.<Done>ask(callback -> log.append(log.nextFrame(), Unpooled.wrappedBuffer(bytes), callback));
     }
 
-    /** Drops what is below a frame, as a checkpoint does it. */
+    /** Publishes a checkpoint and truncates the log below the given frame. */
     void truncate(PartitionLog log, long frame) {
         this.<Done>ask(callback -> log.publish(List.of(new Checkpoint("a place", frame)), callback));
         this.<Done>ask(callback -> log.truncate(frame, callback));

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How the journal gives space back, and writes over its files. */
+/** Tests space reclamation and file reuse in the journal. */
 @Timeout(120)
 class JournalSpaceTest {
     private static final int FILE_BYTES = 64 << 10;
@@ -50,10 +50,10 @@ class JournalSpaceTest {
                 owner.append(busy, bytes(frame));
                 owner.truncate(busy, frame);
             }
-            // Another truncation, after which nothing is under way any more.
+            // Truncate again to wait for pending background work.
             owner.truncate(busy, 200);
             assertThat(store.bytes()).isLessThanOrEqualTo(BUDGET_BYTES + 2 * FILE_BYTES);
-            // First, for files are freed by the thread that reads.
+            // Read first, because files are freed on the reader thread.
             assertThat(owner.read(quiet, 1)).isEqualTo(bytes(1));
             assertThat(disk.list().stream().filter(JournalFile::isName)).hasSizeLessThan(12);
             owner.append(quiet, bytes(2));
@@ -89,26 +89,24 @@ class JournalSpaceTest {
             assertThat(log.reclaimBelow()).isZero();
             while (log.reclaimBelow() <= 1) {
                 owner.append(log, bytes(log.nextFrame()));
-                owner.truncate(log, 1); // drops nothing, but waits for the thread that cleans
+                owner.truncate(log, 1); // no-op truncation to wait for the cleaner
             }
             assertThat(log.nextFrame()).isGreaterThan(BUDGET_BYTES / FRAME_BYTES / 2);
             assertThat(log.reclaimBelow()).isBetween(2L, log.nextFrame() / 2);
             owner.truncate(log, log.nextFrame() - 2);
             owner.truncate(log, log.nextFrame() - 1);
             assertThat(log.reclaimBelow())
-                    .as("nothing is in the way, but the journal would soon be full again")
+                    .as("no frames to reclaim, but the write rate is still high")
                     .isOne();
             nanos.set(TimeUnit.MINUTES.toNanos(2));
             owner.append(log, bytes(log.nextFrame()));
             owner.truncate(log, log.nextFrame() - 1);
             owner.truncate(log, log.nextFrame());
-            assertThat(log.reclaimBelow())
-                    .as("hardly anything is written any more")
-                    .isZero();
+            assertThat(log.reclaimBelow()).as("write rate has dropped").isZero();
         }
     }
 
-    /** Or owners would move all their new data for the sake of one old frame, behind which everything is deleted. */
+    /** Otherwise a single old frame followed only by deleted data would force owners to move all new data. */
     @Test
     void aFrameOfAQuietPartitionDoesNotMakeTheJournalNearlyFull() throws IOException {
         try (JournalLogStore store = JournalLogStore.open(new MemoryDirectory(1), LARGE, () -> 0, reason -> {})) {
@@ -124,7 +122,7 @@ class JournalSpaceTest {
         }
     }
 
-    /** Or the next writer would find the journal full, and all that he writes would be moved. */
+    /** Otherwise the journal would still be full when writes resume, and all new data would be moved. */
     @Test
     void deletedDataIsFreedThoughNothingIsWrittenAnyMore() throws IOException {
         MemoryDirectory disk = new MemoryDirectory(1);
@@ -147,7 +145,7 @@ class JournalSpaceTest {
                             .count()
                     <= 64 + 2);
             assertThat(disk.list().stream().filter(JournalFile::isSpareName))
-                    .as("files to write over")
+                    .as("spare files")
                     .hasSizeGreaterThan(10);
             for (long frame = 2; frame < kept.nextFrame(); frame++) {
                 assertThat(owner.read(kept, frame)).isEqualTo(bytes(frame));
@@ -155,7 +153,10 @@ class JournalSpaceTest {
         }
     }
 
-    /** Each takes a sector. By their lengths alone a full file would look nearly empty, and be copied again and again. */
+    /**
+     * Each frame occupies a whole sector. Counting only frame lengths would make a full file appear nearly empty, so it
+     * would be copied repeatedly.
+     */
     @Test
     void aFileThatIsFullOfSmallFramesIsNotCopied() throws IOException {
         MemoryDirectory disk = new MemoryDirectory(1);
@@ -167,15 +168,15 @@ class JournalSpaceTest {
             }
             for (int round = 0; round < 3; round++) {
                 owner.append(other, new byte[20]);
-                owner.truncate(other, other.nextFrame()); // waits for the thread that cleans
+                owner.truncate(other, other.nextFrame()); // waits for the cleaner
             }
-            assertThat(owner.read(quiet, 1)).hasSize(20); // and for the one that frees
+            assertThat(owner.read(quiet, 1)).hasSize(20); // waits for the reader thread, which frees files
             assertThat(store.bytes()).isGreaterThan(BUDGET_BYTES / 4 * 3);
             assertThat(disk.list()).contains(JournalFile.name(1));
         }
     }
 
-    /** Only a part of them would be written, so they would look nearly empty as well. */
+    /** Oversized files would be only partly filled, so they would appear nearly empty. */
     @Test
     void filesOfALargerBudgetAreNotKeptToBeWrittenOver() throws IOException {
         MemoryDirectory disk = new MemoryDirectory(1);
@@ -205,12 +206,12 @@ class JournalSpaceTest {
         try (JournalLogStore store = JournalLogStore.open(disk, OPTIONS, failures::add)) {
             PartitionLog log = owner.open(store, "segments-0");
             owner.append(log, bytes(1));
-            owner.append(log, bytes(2)); // behind it the writer has asked for a descriptor of the new file
-            owner.truncate(log, 1); // drops nothing, but waits until that is written
+            owner.append(log, bytes(2)); // ensures that the descriptor update for the new file is queued
+            owner.truncate(log, 1); // no-op truncation to wait for that update
             disk.failAfter(0);
             assertThatThrownBy(() -> owner.append(log, bytes(3))).hasCauseInstanceOf(LogException.class);
             assertThatThrownBy(() -> owner.append(log, bytes(4))).hasCauseInstanceOf(LogException.class);
-            assertThat(failures).singleElement().asString().contains("the disk has failed");
+            assertThat(failures).singleElement().asString().contains("simulated disk failure");
         }
         disk.crash();
         try (JournalLogStore store = JournalLogStore.open(disk, OPTIONS, failures::add)) {
@@ -218,7 +219,7 @@ class JournalSpaceTest {
         }
     }
 
-    /** Frames are appended, truncated and copied, and files written over, until the disk fails; again and again. */
+    /** Repeatedly appends, truncates, copies frames and reuses files until the disk fails. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 4, 5})
     void whatIsNeededIsThereAfterEachCrash(int seed) throws IOException {
@@ -238,7 +239,7 @@ class JournalSpaceTest {
                 }
                 disk.failAfter(random.nextInt(1_000));
                 while (true) {
-                    // The first is quiet, the last one busy.
+                    // Skew the load: the first partition is nearly idle and the last is busy.
                     int index = (int) Math.sqrt(random.nextInt(9));
                     PartitionLog log = logs.get(index);
                     owner.append(log, bytes(log.nextFrame()));

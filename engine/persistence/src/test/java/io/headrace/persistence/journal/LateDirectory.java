@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
 
-/** A disk that takes its time for what changes something: a random one, or until it is let go, or for ever. */
+/** Simulates a slow disk. Mutating operations are delayed randomly, or blocked until released or indefinitely. */
 final class LateDirectory implements JournalDirectory {
     private static final int MAX_MICROS = 500;
 
@@ -24,12 +24,12 @@ final class LateDirectory implements JournalDirectory {
         this.random = new Random(seed);
     }
 
-    /** After some more changes the next one does not return, until {@link #letGo}. */
+    /** Allows the given number of mutating operations, then blocks the next one until {@link #letGo} is called. */
     synchronized void holdAfter(long changes) {
         untilHeld = changes;
     }
 
-    /** The next sync does not return, until {@link #letGo}. Writes do, and are counted from here on. */
+    /** Blocks the next sync until {@link #letGo} is called. Writes still complete, and the write counter is reset. */
     synchronized void holdSyncs() {
         untilHeld = 0;
         areWritesLate = false;
@@ -58,24 +58,27 @@ final class LateDirectory implements JournalDirectory {
         notifyAll();
     }
 
-    /** As {@link #letGo}, but what was held fails. Linux reports a failed sync once, and the next one succeeds without that data. */
+    /**
+     * Like {@link #letGo}, but fails the blocked operation. Linux reports a failed sync only once; the next sync
+     * succeeds without persisting the data.
+     */
     synchronized void failHeld() {
         failsOnce = true;
         letGo();
     }
 
-    /** What it has not done by now is never done. */
+    /** Simulates removing the disk: all pending and future mutating operations fail. */
     synchronized void remove() {
         gone = true;
         notifyAll();
     }
 
-    /** Whether somebody waits for the disk. */
+    /** Returns whether an operation is blocked. */
     synchronized boolean isHeld() {
         return held;
     }
 
-    /** Returns when {@link #isHeld}. */
+    /** Waits until {@link #isHeld} returns true. */
     synchronized void awaitHeld() throws InterruptedException {
         while (!held) {
             wait();
@@ -92,7 +95,8 @@ final class LateDirectory implements JournalDirectory {
                 untilHeld--;
             }
             if (untilHeld < 0) {
-                // Not in the loop: two held threads would wake each other for ever, and keep the monitor from a third.
+                // Notify outside the loop. Otherwise two blocked threads would wake each other indefinitely and starve
+                // a third.
                 held = true;
                 notifyAll();
             }
@@ -104,11 +108,11 @@ final class LateDirectory implements JournalDirectory {
             gone = true;
         }
         if (gone) {
-            throw new IOException("the disk is gone");
+            throw new IOException("simulated disk removal");
         }
         if (failsOnce) {
             failsOnce = false;
-            throw new IOException("the disk has failed for a moment");
+            throw new IOException("simulated transient disk failure");
         }
     }
 
@@ -136,7 +140,7 @@ final class LateDirectory implements JournalDirectory {
 
     @Override
     public String toString() {
-        return "late " + disk;
+        return "slow " + disk;
     }
 
     private final class Channel implements JournalChannel {

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A disk that answers late, never, or with an error. */
+/** Tests the journal on a disk that is slow, hangs or fails. */
 @Timeout(120)
 class LateDiskTest {
     private static final int FILE_BYTES = 64 << 10;
@@ -50,7 +50,7 @@ class LateDiskTest {
         owner.close();
     }
 
-    /** The power fails while the disk is at something that it never ends. */
+    /** Simulates a power failure while a disk operation is hanging. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 7})
     void nothingIsAcknowledgedBeforeItIsOnTheDisk(int seed) throws Exception {
@@ -65,7 +65,7 @@ class LateDiskTest {
         }
         disk.holdAfter(random.nextInt(300));
         while (!disk.isHeld()) {
-            // As in a partition: nothing else bounds what waits for the disk.
+            // Limit in-flight frames as a partition does, because the writer queue has no other bound.
             int room = 2 * Journal.MAX_FRAMES
                     - store.numbers().stream()
                             .mapToInt(LogNumbers::pendingFrames)
@@ -78,7 +78,7 @@ class LateDiskTest {
             }
             owner.awaitLoop();
         }
-        // If it is a descriptor that is held, the writer may have nothing to fail at.
+        // If the blocked operation is a descriptor write, the writer may be idle. Append once more to make it fail.
         owner.execute(() -> append(logs.get(0), "a", Objects.requireNonNull(acknowledged.get("a"))));
         owner.awaitLoop();
         disk.remove();
@@ -91,7 +91,7 @@ class LateDiskTest {
             for (String partition : PARTITIONS) {
                 List<Long> frames = Objects.requireNonNull(acknowledged.get(partition));
                 assertThat(frames)
-                        .as("in their order")
+                        .as("acknowledgement order")
                         .isEqualTo(
                                 LongStream.rangeClosed(1, frames.size()).boxed().toList());
                 PartitionLog log = owner.open(next, partition);
@@ -111,19 +111,22 @@ class LateDiskTest {
                 Callback.of(done -> acknowledged.add(frame), cause -> {}));
     }
 
-    /** A descriptor is replaced by four changes: its former copy is deleted, and the new one written, synced and renamed. */
+    /**
+     * A descriptor update takes four operations: delete the previous temp file, then write, sync and rename the new
+     * one.
+     */
     @ParameterizedTest
     @CsvSource({"1, false", "2, true"})
     void aFailedSyncOfADescriptorEndsTheProcessButAFailedWriteDoesNot(int changes, boolean ends) throws Exception {
         try (JournalLogStore store = JournalLogStore.open(memory, OPTIONS, failures::add)) {
             memory.failAfter(changes);
             assertThatThrownBy(() -> owner.open(store, "a"))
-                    .hasMessageContaining("the descriptor of a cannot be written");
+                    .hasMessageContaining("failed to write the descriptor of a:");
             assertThat(failures).hasSize(ends ? 1 : 0);
         }
     }
 
-    /** If the sync fails, so does the frame behind it, though the next sync would succeed. */
+    /** If the sync fails, the following frame must fail too, even though the next sync would succeed. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void theNextFrameIsWrittenDuringALargeSync(boolean fails) throws Exception {
@@ -131,8 +134,8 @@ class LateDiskTest {
         try (JournalLogStore store = JournalLogStore.open(disk, OPTIONS, failures::add)) {
             PartitionLog log = owner.open(store, "a");
             owner.append(log, new byte[1]);
-            owner.append(log, new byte[1]); // behind it the writer has asked for a descriptor of the new file
-            owner.truncate(log, 1); // drops nothing, but waits until that is written
+            owner.append(log, new byte[1]); // ensures that the descriptor update for the new file is queued
+            owner.truncate(log, 1); // no-op truncation to wait for that update
             BlockingQueue<Boolean> answers = new LinkedBlockingQueue<>();
             Runnable append = () -> log.append(
                     log.nextFrame(),
@@ -170,13 +173,13 @@ class LateDiskTest {
             Thread.onSpinWait();
         }
         store.close(10);
-        assertThat(failures).singleElement().asString().contains("does not answer");
+        assertThat(failures).singleElement().asString().contains("is not responding");
         owner.awaitLoop();
         assertThat(acknowledged).isEmpty();
         disk.remove();
     }
 
-    /** So the memory that waits for the disk is bounded: connections stop being read when their appends are not answered. */
+    /** This bounds the memory used by pending writes: connections are paused while their appends are unacknowledged. */
     @Test
     void aPartitionGivesALateDiskFewFrames() throws Exception {
         LateDirectory disk = new LateDirectory(memory, 1);
@@ -223,8 +226,8 @@ class LateDiskTest {
                 owner.execute(() -> partition.submit(1L, answers));
             }
             disk.awaitHeld();
-            owner.awaitLoop(); // the commands
-            owner.awaitLoop(); // the sending of their frames, which they have queued
+            owner.awaitLoop(); // waits for the commands
+            owner.awaitLoop(); // waits for the frame sends queued by the commands
             LogNumbers numbers = store.numbers().get(0);
             assertThat(numbers.pendingFrames()).isBetween(1, PartitionOptions.DEFAULT.maxFramesInFlight());
             assertThat(sums).isEmpty();

@@ -14,27 +14,27 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A disk in memory that behaves as badly as a real one may. What has not been synced is lost in a crash, or kept, sector by
- * sector and whatever the order in which it was written. Writes may end early, and everything may fail from some operation on.
- * After a sync has failed, later ones may leave out what it should have written, as in Linux.
+ * An in-memory disk that simulates worst-case failures. In a crash, each unsynced sector is independently kept or lost,
+ * regardless of write order. Writes may be partial, and all operations may start failing at a given point. As on Linux,
+ * data from a failed sync may not be persisted by later syncs.
  */
 final class MemoryDirectory implements JournalDirectory {
     private final Random random;
     private final Map<String, Content> files = new TreeMap<>();
 
-    /** Operations that change something until all of them fail. */
+    /** The number of mutating operations remaining before the disk fails. */
     private final AtomicLong left = new AtomicLong(Long.MAX_VALUE);
 
     MemoryDirectory(long seed) {
         random = new Random(seed);
     }
 
-    /** Bytes as they are read now, and the sectors that a crash may bring back. */
+    /** A file's current content, and the old sector contents that a crash may restore. */
     private static final class Content {
         private byte[] bytes = new byte[0];
         private final Map<Integer, byte[]> unsynced = new HashMap<>();
 
-        /** Sectors that count as written though they are not, as the disk has them. */
+        /** The on-disk content of sectors that are marked clean but were never persisted. */
         private final Map<Integer, byte[]> lost = new HashMap<>();
 
         private int syncedSize;
@@ -85,23 +85,23 @@ final class MemoryDirectory implements JournalDirectory {
         }
     }
 
-    /** Lets everything fail after some more changes; the last one is done in part. */
+    /** Fails the disk after the given number of mutating operations. A failing write is partially applied. */
     void failAfter(long changes) {
         left.set(changes);
     }
 
-    /** Only the process has ended: the system still has what was written, and may lose it later. */
+    /** Simulates a process restart. Unsynced data remains in the page cache and may still be lost later. */
     void restartProcess() {
         left.set(Long.MAX_VALUE);
     }
 
-    /** The power fails and comes back. Names are as the last operations on them left them. */
+    /** Simulates a power failure and reboot. Directory entries are preserved. */
     synchronized void crash() {
         files.values().forEach(content -> content.crash(random));
         left.set(Long.MAX_VALUE);
     }
 
-    /** The bytes of a file, which may be changed. */
+    /** Returns a file's backing array, which tests may modify. */
     synchronized byte[] bytes(String name) {
         return Objects.requireNonNull(files.get(name)).bytes;
     }
@@ -109,7 +109,7 @@ final class MemoryDirectory implements JournalDirectory {
     private void change() throws IOException {
         if (left.getAndDecrement() <= 0) {
             left.set(0);
-            throw new IOException("the disk has failed");
+            throw new IOException("simulated disk failure");
         }
     }
 

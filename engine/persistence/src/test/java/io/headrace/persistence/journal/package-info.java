@@ -1,6 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
-/** Tests of the journal, on real files and on a disk in memory that fails and forgets. */
+/** Journal tests, run against real files and an in-memory disk that simulates failures and data loss. */
 @NullMarked
 package io.headrace.persistence.journal;
 

@@ -51,7 +51,7 @@ final class CheckpointRedundancyTest {
         storage.close();
     }
 
-    /** Each owner has its own disk, so it reads all files from the storage. */
+    /** Creates an owner with a separate local directory, so that it must download all files. */
     private Owner owner(long epoch) {
         return new Owner(directory.resolve("local-" + epoch), storage, epoch);
     }

@@ -49,9 +49,9 @@ import javax.management.MBeanServer;
 import javax.management.ObjectName;
 
 /**
- * What it costs that a partition has very many segments, keys of a table, and writers of one segment: memory, the time to
- * recover, the time to find something, and what a running checkpoint does to appends. The log is in memory, so what is
- * measured is the partition. A program, started by {@code benchmarks/state}; it prints the rows of a table.
+ * Benchmarks a partition with a very large number of segments, table keys and writers on one segment. Measures memory
+ * usage, recovery time, lookup latency and the impact of checkpoints on appends. The log is in memory, so only the
+ * partition is measured. Run by {@code benchmarks/state}; prints Markdown table rows.
  */
 final class GrownState {
     private static final int BATCH = 250;
@@ -70,7 +70,7 @@ final class GrownState {
     private final int keys;
     private final int writers;
 
-    /** How often each thing is tried. */
+    /** The number of iterations per measurement. */
     private final int times;
 
     private final MemoryLogs logs = new MemoryLogs();
@@ -98,12 +98,12 @@ final class GrownState {
         }
     }
 
-    /** A partition on a thread of its own. */
+    /** A partition running on a dedicated thread. */
     private final class Served implements AutoCloseable {
         final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
         final CompletableFuture<Boolean> serving = new CompletableFuture<>();
 
-        /** Of what the partition does when others have answered, loading of rows and checkpoints: nanoseconds of work. */
+        /** The maximum CPU time, in nanoseconds, of a completion callback such as for a row load or checkpoint. */
         private volatile long longestTurn;
 
         final RocksCheckpointStore store;
@@ -209,40 +209,40 @@ final class GrownState {
                 first.ask(new SegmentCommand.CreateTable(TABLE, 8, 0)).get();
                 first.ask(new SegmentCommand.Create(WRITTEN, 0, 0, 0)).get();
                 timed("%,d segments created", segments, () -> createAll(first));
-                timed("%,d writers set up, each writing once", writers, () -> writeAll(first));
-                timed("%,d keys put into a table", keys, () -> putAll(first));
-                timed("%,d appends to one segment, each a piece of its own", writers, () -> appendAll(first));
+                timed("%,d writers set up, one append each", writers, () -> writeAll(first));
+                timed("%,d table keys inserted", keys, () -> putAll(first));
+                timed("%,d appends to one segment, one piece each", writers, () -> appendAll(first));
                 look(first, "");
-                memory(first, "when filled");
+                memory(first, "after loading");
                 double start = now();
                 first.closePartition();
-                report("the last checkpoint, without other load", "%.1f s", now() - start);
-                report("size of the newest checkpoints in chunks", "%,d MB", size("chunks") >> 20);
+                report("final checkpoint, without other load", "%.1f s", now() - start);
+                report("stored size of the latest checkpoints", "%,d MB", size("chunks") >> 20);
             }
             recover(chunks, "with local files");
             LocalDirectory.delete(directory.resolve("rows"));
             recover(chunks, "without local files");
             replay(chunks);
-            appends(chunks, "no checkpoint", Long.MAX_VALUE);
-            appends(chunks, "a checkpoint begun each second", 1000);
+            appends(chunks, "no checkpoints", Long.MAX_VALUE);
+            appends(chunks, "one checkpoint per second", 1000);
             bind(chunks);
         }
     }
 
-    /** Writers that are bound at the same time. */
+    /** Measures the heap usage of concurrently bound writers. */
     private void bind(ChunkStorage chunks) throws Exception {
         int bound = Math.min(writers, 200_000);
         try (Served served = new Served(chunks, options(Long.MAX_VALUE))) {
             long before = heap();
             all(served, bound, i -> new SegmentCommand.SetupAppend(WRITTEN, writer(i), 1L + i / WRITERS_OF_CONNECTION));
             report(
-                    String.format(Locale.ROOT, "heap that %,d writers take while they are bound to one segment", bound),
+                    String.format(Locale.ROOT, "heap usage of %,d writers bound to one segment", bound),
                     "%,d bytes each",
                     (heap() - before) / Math.max(1, bound));
         }
     }
 
-    /** One byte each, so that the log stays small. */
+    /** Appends one byte at a time to keep the log small. */
     private void appendAll(Served served) throws Exception {
         served.ask(new SegmentCommand.Create(PIECES, 0, 0, 0)).get();
         served.ask(new SegmentCommand.SetupAppend(PIECES, writer(-2), 1)).get();
@@ -259,7 +259,7 @@ final class GrownState {
                         Unpooled.wrappedBuffer(new byte[] {(byte) i})));
     }
 
-    /** Looks at the segment of very many pieces, which must be read from its rows for that. */
+    /** Measures the first read of the heavily fragmented segment, which requires loading its rows. */
     private void pieces(Served served) throws Exception {
         double start = now();
         served.longestTurn = 0;
@@ -270,29 +270,29 @@ final class GrownState {
             ((SegmentReply.Data) reply).data().release();
         }
         report(
-                String.format(Locale.ROOT, "a segment with %,d pieces is looked up, after this recovery", writers),
-                "%.0f ms, no turn had more than %.1f ms of work",
+                String.format(Locale.ROOT, "lookup of a segment with %,d pieces, after recovery", writers),
+                "%.0f ms, max CPU time per turn %.1f ms",
                 (now() - start) * 1000,
                 served.longestTurn / 1e6);
     }
 
-    /** Recovery from a log that changes as many segments as it has records, none of them in memory. */
+    /** Measures recovery from a log in which each record updates a segment that is not in memory. */
     private void replay(ChunkStorage chunks) throws Exception {
         int records = segments / 10;
         try (Served served = new Served(chunks, options(Long.MAX_VALUE))) {
             Random random = new Random(8);
             IntFunction<SegmentCommand> change =
                     i -> new SegmentCommand.UpdatePolicy(name(random.nextInt(segments)), 0, i);
-            timed("%,d changes of random segments", records, () -> all(served, records, change));
+            timed("%,d random segment updates", records, () -> all(served, records, change));
         }
         double start = now();
         try (Served served = new Served(chunks, options(Long.MAX_VALUE))) {
-            report("recovery with these changes in the log", "%.2f s", now() - start);
-            memory(served, "after this recovery");
+            report("recovery with these updates in the log", "%.2f s", now() - start);
+            memory(served, "after recovery");
         }
     }
 
-    /** No checkpoint for another reason than time. */
+    /** Returns options that trigger checkpoints only by time. */
     private static PartitionOptions options(long checkpointMillis) {
         PartitionOptions usual = PartitionOptions.DEFAULT;
         return new PartitionOptions(
@@ -315,10 +315,10 @@ final class GrownState {
         double start = now();
         step.run();
         double seconds = now() - start;
-        report(String.format(Locale.ROOT, what, count), "%.1f s, %,.0f a second", seconds, count / seconds);
+        report(String.format(Locale.ROOT, what, count), "%.1f s, %,.0f ops/s", seconds, count / seconds);
     }
 
-    /** Executes commands, some at a time. */
+    /** Executes commands with a bounded number in flight. */
     private static void all(Served served, int count, IntFunction<SegmentCommand> command) throws Exception {
         all(count, i -> served.ask(command.apply(i)));
     }
@@ -353,7 +353,7 @@ final class GrownState {
         all(served, segments, i -> new SegmentCommand.Create(name(i), 0, 0, 0));
     }
 
-    /** Each writer sets up and writes once. No data, so that the log goes. */
+    /** Sets up each writer and appends once. The appends are empty, so that the log can be truncated. */
     private void writeAll(Served served) throws Exception {
         for (int from = 0; from < writers; from += WRITERS_OF_CONNECTION) {
             int first = from;
@@ -373,7 +373,7 @@ final class GrownState {
         return new SegmentCommand.Append(WRITTEN, writer, connection, number, 1, SegmentCommand.UNCONDITIONAL, data);
     }
 
-    /** How long single appends take, one after the other, while others change what the checkpoints write. */
+    /** Measures sequential append latency while concurrent updates modify checkpointed state. */
     private void appends(ChunkStorage chunks, String how, long checkpointMillis) throws Exception {
         try (Served served = new Served(chunks, options(checkpointMillis))) {
             served.ask(new SegmentCommand.SetupAppend(WRITTEN, writer(-1), 1)).get();
@@ -393,8 +393,8 @@ final class GrownState {
             }
             Arrays.sort(millis);
             report(
-                    times + " sequential appends beside changes of segments and keys; " + how,
-                    "median %.3f ms, 99 %% below %.2f ms, longest %.1f ms",
+                    times + " sequential appends with concurrent segment and key updates; " + how,
+                    "median %.3f ms, p99 %.2f ms, max %.1f ms",
                     millis[times / 2],
                     millis[times * 99 / 100],
                     millis[times - 1]);
@@ -422,7 +422,7 @@ final class GrownState {
         return served.ask(new SegmentCommand.OnTable(TABLE, new TableCommand.Put(entries, TableCommand.ANY_LENGTH)));
     }
 
-    /** Looks for things one at a time, all over the place. */
+    /** Measures the latency of random lookups, one at a time. */
     private void look(Served served, String when) throws Exception {
         gets(served, when);
         Random random = new Random(4);
@@ -433,7 +433,7 @@ final class GrownState {
                         .get();
                 assertThat(reply).isInstanceOf(SegmentReply.Info.class);
             }
-            report("lookup of a random segment" + when, "%.3f ms", (now() - start) * 1000 / times);
+            report("random segment lookup" + when, "%.3f ms", (now() - start) * 1000 / times);
         }
         if (writers > 0) {
             double start = now();
@@ -461,7 +461,7 @@ final class GrownState {
             TableReply.Entries found = (TableReply.Entries) ((SegmentReply.OfTable) reply).reply();
             assertThat(found.entries().get(0).value().getInt(0)).isEqualTo(number);
         }
-        report("get of a random key" + when, "%.3f ms", (now() - start) * 1000 / times);
+        report("random key lookup" + when, "%.3f ms", (now() - start) * 1000 / times);
     }
 
     private void recover(ChunkStorage chunks, String how) throws Exception {
@@ -472,14 +472,14 @@ final class GrownState {
             Random random = new Random(6);
             IntFunction<CompletableFuture<SegmentReply>> puts =
                     i -> put(served, random.nextInt(Math.max(1, keys - 1)), Math.min(1, keys));
-            timed("%,d single puts of random keys, the first after this recovery", times, () -> all(times, puts));
+            timed("first %,d random single-key puts after recovery", times, () -> all(times, puts));
             timed("%,d more puts", times, () -> all(times, puts));
             SegmentReply info = served.ask(new SegmentCommand.OnTable(TABLE, new TableCommand.GetInfo()))
                     .get();
             assertThat(((TableReply.Info) ((SegmentReply.OfTable) info).reply()).entries())
                     .isEqualTo(keys);
-            look(served, ", after this recovery");
-            memory(served, "after this recovery");
+            look(served, ", after recovery");
+            memory(served, "after recovery");
         }
     }
 
@@ -493,26 +493,26 @@ final class GrownState {
 
     private void memory(Served served, String when) throws Exception {
         long log = logs.heapBytes(PARTITION);
-        report("heap in use " + when + ", without this program's in-memory log", "%,d MB", (heap() - log) >> 20);
-        report("segments in memory as objects", "%,d", served.machine.hotSegments());
+        report("heap usage " + when + ", excluding the in-memory log", "%,d MB", (heap() - log) >> 20);
+        report("segments cached on the heap", "%,d", served.machine.hotSegments());
         long resident = resident("VmRSS");
         long files = resident("RssFile");
         report("resident memory " + when, "%,d MB, of which %,d MB are mapped files", resident >> 20, files >> 20);
         long known = knownToTheJvm();
         if (known > 0) {
-            report("of that neither the JVM's own memory nor files", "%,d MB", (resident - files - known) >> 20);
+            report("resident memory excluding JVM memory and mapped files", "%,d MB", (resident - files - known) >> 20);
         }
         if (served.machine.rows().base() instanceof RocksBase rows) {
             report(
-                    "memory of RocksDB, by its own count, " + when,
-                    "%,d MB in the cache, of which %,d MB are unflushed rows; %,d MB beside it",
+                    "memory reported by RocksDB " + when,
+                    "%,d MB in the cache, including %,d MB of unflushed rows; %,d MB outside the cache",
                     served.store.memory().usedBytes() >> 20,
                     rows.database().unflushedBytes() >> 20,
                     rows.database().ownBytes() >> 20);
         }
         String trimmed = diagnose("systemTrimNativeHeap");
         if (!trimmed.isEmpty()) {
-            report("resident memory after the C library has returned free memory", "%,d MB", resident("VmRSS") >> 20);
+            report("resident memory after trimming the native heap", "%,d MB", resident("VmRSS") >> 20);
         }
     }
 
@@ -531,7 +531,7 @@ final class GrownState {
                         .sum();
     }
 
-    /** Executes a diagnostic command; gives nothing where the JVM does not know it. */
+    /** Runs a diagnostic command. Returns an empty string if the JVM does not support it. */
     private static String diagnose(String command, String... arguments) throws JMException {
         MBeanServer server = ManagementFactory.getPlatformMBeanServer();
         ObjectName commands = new ObjectName("com.sun.management:type=DiagnosticCommand");
@@ -548,7 +548,7 @@ final class GrownState {
         return "";
     }
 
-    /** What the JVM knows that it has of memory, in bytes; 0 unless it was started to keep count of that. */
+    /** Returns the JVM's committed memory in bytes, or 0 if native memory tracking is disabled. */
     private static long knownToTheJvm() throws JMException {
         String summary = diagnose("vmNativeMemory", "summary");
         Matcher total = Pattern.compile("Total: .*committed=(\\d+)KB").matcher(summary);

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A small {@link GrownState}, which checks what it finds; with room in memory for a tenth of the segments. */
+/** Runs a small {@link GrownState}, which verifies its lookups. Only a tenth of the segments fit in memory. */
 class GrownStateTest {
     @TempDir
     Path directory;

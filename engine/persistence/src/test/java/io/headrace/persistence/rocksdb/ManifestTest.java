@@ -18,7 +18,7 @@ class ManifestTest {
             List.of(new StoredFile("000009.sst", "a/3-8.sst", 1L << 33, -1)),
             Map.of("CURRENT", Unpooled.wrappedBuffer(new byte[] {0x4d})));
 
-    /** Must stay readable for ever. */
+    /** This encoding must remain readable by all future versions. */
     private static final String BYTES = "48524350" + "01" + "000000000000000b"
             + "0000" + "000e612f372d312e736e617073686f74" + "0000000000000005" + "01020304"
             + "00000001" + "000a3030303030392e737374" + "0009612f332d382e737374" + "0000000200000000" + "ffffffff"
@@ -53,7 +53,7 @@ class ManifestTest {
     @Test
     void aNewerFormatIsRefusedByName() {
         ByteBuf newer = Unpooled.copiedBuffer(bytes()).setByte(4, 2);
-        assertThatThrownBy(() -> Manifest.decode(newer)).hasMessageContaining("version is 2");
+        assertThatThrownBy(() -> Manifest.decode(newer)).hasMessageContaining("unsupported format version 2");
     }
 
     private static void assertThatIsRefused(ByteBuf bytes) {

@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A storage as one process sees it that dies at some operation: from there on nothing has an effect, and nothing answers
- * well.
+ * A storage wrapper that simulates a process crash at a given operation. All subsequent operations fail and have no
+ * effect.
  */
 final class MortalStorage implements ChunkStorage {
     private final ChunkStorage storage;
@@ -34,33 +34,33 @@ final class MortalStorage implements ChunkStorage {
         this.storage = storage;
     }
 
-    /** How many operations there were. */
+    /** Returns the number of operations so far. */
     int operations() {
         return operations.get();
     }
 
-    /** Dies at the operation of this number, counted from 0, before or after that has taken effect. */
+    /** Crashes at the operation with the given zero-based index, either before or after it takes effect. */
     void dieAt(int operation, boolean takesEffect) {
         lastTakesEffect = takesEffect;
         last = operation;
     }
 
-    /** From now on, or no longer, there is no memory for any operation. */
+    /** Sets whether operations throw {@link OutOfMemoryError}. */
     void runOutOfMemory(boolean isShort) {
         outOfMemory = isShort;
     }
 
-    /** From now on no operation is answered. */
+    /** Makes all subsequent operations hang. */
     void fallSilent() {
         silent = true;
     }
 
-    /** Refuses to delete a chunk. */
+    /** Makes deletion of the given chunk fail. */
     void keep(String chunk) {
         kept = chunk;
     }
 
-    /** Whether it has died. */
+    /** Returns whether the simulated crash has occurred. */
     boolean isDead() {
         return operations.get() > last;
     }
@@ -75,18 +75,18 @@ final class MortalStorage implements ChunkStorage {
     }
 
     private static StorageException death() {
-        return new StorageException(StorageException.Kind.UNAVAILABLE, "the process is dead");
+        return new StorageException(StorageException.Kind.UNAVAILABLE, "simulated process crash");
     }
 
     private <T> void run(Callback<T> callback, Consumer<Callback<T>> operation) {
         run(null, callback, operation);
     }
 
-    /** Runs an operation while there is life; else what it was given is released. */
+    /** Runs an operation, or releases its buffer if a fault is injected instead. */
     private <T> void run(@Nullable ByteBuf given, Callback<T> callback, Consumer<Callback<T>> operation) {
         if (outOfMemory) {
             ReferenceCountUtil.release(given);
-            throw new OutOfMemoryError("as the test wants it");
+            throw new OutOfMemoryError("injected failure");
         }
         if (silent) {
             ReferenceCountUtil.release(given);
@@ -146,7 +146,7 @@ final class MortalStorage implements ChunkStorage {
     @Override
     public void delete(String chunk, CallbackExecutor executor, Callback<Done> deleted) {
         if (chunk.equals(kept)) {
-            deleted.failed(new StorageException(StorageException.Kind.UNAVAILABLE, "as the test wants it"));
+            deleted.failed(new StorageException(StorageException.Kind.UNAVAILABLE, "injected failure"));
         } else {
             run(deleted, callback -> storage.delete(chunk, executor, callback));
         }

@@ -27,7 +27,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One owner of a partition, whose loop is the test's thread. Rows are text, in maps of numbers from 0. */
+/** A partition owner that uses the test thread as its event loop. Rows are strings, in maps numbered from 0. */
 final class Owner implements AutoCloseable {
     static final int MAPS = 3;
 
@@ -47,7 +47,7 @@ final class Owner implements AutoCloseable {
     final PartitionCheckpoints checkpoints;
     final LayeredState state = new LayeredState();
 
-    /** How many commands were executed again. */
+    /** The number of reads retried after a cache miss. */
     int misses;
 
     Owner(Path directory, ChunkStorage chunks, long epoch) {
@@ -55,7 +55,7 @@ final class Owner implements AutoCloseable {
         checkpoints = store.open("p-0", epoch, true, loop);
     }
 
-    /** Waits for an answer; what fails is thrown. */
+    /** Waits for the result of an asynchronous call, rethrowing any failure. */
     private <T> T await(Consumer<Callback<T>> call) {
         List<T> value = new ArrayList<>();
         List<Throwable> failure = new ArrayList<>();
@@ -73,7 +73,7 @@ final class Owner implements AutoCloseable {
         try {
             Runnable task = tasks.poll(60, TimeUnit.SECONDS);
             if (task == null) {
-                throw new AssertionError("no answer within 60 s");
+                throw new AssertionError("callback was not invoked within 60 s");
             }
             task.run();
         } catch (InterruptedException e) {
@@ -81,7 +81,7 @@ final class Owner implements AutoCloseable {
         }
     }
 
-    /** Restores the first checkpoint that is whole, as recovery does; gives the snapshot. */
+    /** Restores the first intact checkpoint, as recovery does, and returns its snapshot. */
     String recover(List<Checkpoint> newestFirst) {
         for (Checkpoint checkpoint : newestFirst) {
             try {
@@ -103,7 +103,7 @@ final class Owner implements AutoCloseable {
         return text;
     }
 
-    /** Has some other partitions of the same store begin to restore a checkpoint. */
+    /** Starts restoring a checkpoint in {@code count} other partitions of the same store. */
     void restoreOthers(int count, Checkpoint checkpoint) {
         for (int i = 1; i <= count; i++) {
             store.open("p-" + i, 1, true, loop).restore(checkpoint, Callback.of(ByteBuf::release, failure -> {}));
@@ -118,7 +118,7 @@ final class Owner implements AutoCloseable {
         state.put(map, bytes(key), null);
     }
 
-    /** Executes a read again until nothing is missing. */
+    /** Retries a read until all rows that it needs are loaded. */
     private <T extends @Nullable Object> T read(Supplier<T> read) {
         LoadedRows loaded = state.missing();
         for (int tries = 0; tries < 1_000; tries++) {
@@ -132,7 +132,7 @@ final class Owner implements AutoCloseable {
                 state.use(null);
             }
         }
-        throw new AssertionError("something is missing again and again");
+        throw new AssertionError("rows are still not in memory after 1,000 attempts");
     }
 
     @Nullable
@@ -141,7 +141,7 @@ final class Owner implements AutoCloseable {
         return value == null ? null : new String(value, StandardCharsets.UTF_8);
     }
 
-    /** All rows: keys begin with the number of their map. */
+    /** Returns all rows, with each key prefixed by its map number. */
     Map<String, String> all() {
         Map<String, String> all = new TreeMap<>();
         for (int map = 0; map < MAPS; map++) {
@@ -186,7 +186,7 @@ final class Owner implements AutoCloseable {
         return new String(bytes, StandardCharsets.UTF_8);
     }
 
-    /** Ends, as a crash would for what counts: nothing is flushed. Work in progress ends first. */
+    /** Closes without flushing, which is equivalent to a crash for the stored state. Waits for running tasks first. */
     @Override
     public void close() {
         checkpoints.close();

@@ -38,10 +38,10 @@ class RocksCheckpointStoreTest {
     private Path stored;
     private ChunkStorage storage;
 
-    /** What the log's descriptor would name. */
+    /** The checkpoints that the log descriptor would reference. */
     private List<Checkpoint> published = List.of();
 
-    /** Rows at the frames of checkpoints. */
+    /** The expected rows, keyed by checkpoint frame. */
     private final Map<Long, Map<String, String>> rowsAt = new HashMap<>();
 
     @BeforeEach
@@ -60,7 +60,7 @@ class RocksCheckpointStoreTest {
         return new Owner(local, storage, epoch);
     }
 
-    /** Takes a checkpoint and publishes it beside the one before. */
+    /** Takes a checkpoint and publishes it alongside the previous one. */
     private void checkpoint(Owner owner, long frame) {
         Map<String, String> rows = owner.all();
         owner.write();
@@ -155,7 +155,7 @@ class RocksCheckpointStoreTest {
             assertThat(second.misses).isPositive();
             int misses = second.misses;
             assertThat(second.get(0, "k0")).isEqualTo("v0");
-            assertThat(second.misses).as("the row is in memory now").isEqualTo(misses);
+            assertThat(second.misses).as("row is now cached").isEqualTo(misses);
             assertThat(second.get(0, "none")).isNull();
             assertRecovered(second, 10);
         }
@@ -206,7 +206,7 @@ class RocksCheckpointStoreTest {
             checkpoint(first, 10);
             first.put(0, "one", "more");
             checkpoint(first, 20);
-            first.save(21, "all chunks of before are deleted when this returns");
+            first.save(21, "waits for pending deletions");
         }
         assertThat(chunkFiles().stream().filter(file -> file.toString().endsWith(".sst")))
                 .hasSize(2);
@@ -223,14 +223,14 @@ class RocksCheckpointStoreTest {
             for (long frame = 20; frame <= 50; frame += 10) {
                 checkpoint(owner, frame);
             }
-            owner.save(51, "what can be deleted is when this returns");
+            owner.save(51, "waits for pending deletions");
         }
         assertThat(chunkFiles().stream().filter(file -> file.toString().endsWith(".manifest")))
-                .as("that one, two that are published, and the last one")
+                .as("manifests: one undeletable, two published, one unpublished")
                 .hasSize(4);
     }
 
-    /** Name of the chunk that a checkpoint begins with. */
+    /** Returns the name of a checkpoint's manifest chunk. */
     private static String manifest(Checkpoint checkpoint) {
         return checkpoint.location().split(":", 2)[1];
     }
@@ -256,7 +256,7 @@ class RocksCheckpointStoreTest {
         }
     }
 
-    /** What a node says then makes another one take the partition over. */
+    /** A LOCAL failure causes the partition to fail over to another node. */
     @Test
     void rowsThatTheDiskHasSpoiltAreNotDamageOfThePartition() throws IOException {
         try (Owner first = owner(1)) {
@@ -319,7 +319,7 @@ class RocksCheckpointStoreTest {
             change(second, new Random(2), 300);
             checkpoint(second, 20);
         }
-        // As in a checkpoint of version 0.1.0, there are no second copies.
+        // Delete the second copies to simulate a checkpoint written by version 0.1.0.
         for (Path copy : chunkFiles()) {
             if (copy.toString().endsWith(StoredFile.COPY_SUFFIX)) {
                 Files.delete(copy);
@@ -341,7 +341,7 @@ class RocksCheckpointStoreTest {
             assertDamaged(epoch++, file);
             Files.write(file, whole);
         }
-        assertThat(epoch).as("each kind of file was damaged").isGreaterThanOrEqualTo(3 + 9);
+        assertThat(epoch).as("every file type was corrupted").isGreaterThanOrEqualTo(3 + 9);
         try (Owner last = owner(epoch)) {
             assertRecovered(last, 20);
         }
@@ -395,7 +395,7 @@ class RocksCheckpointStoreTest {
                 Owner second = new Owner(local, other, 2)) {
             assertThatThrownBy(() -> second.recover(published))
                     .isInstanceOf(LogException.class)
-                    .hasMessageContaining("another directory or bucket");
+                    .hasMessageContaining("check the configured directory or bucket");
         }
     }
 
@@ -441,11 +441,11 @@ class RocksCheckpointStoreTest {
         }
     }
 
-    /** As root only: a disk of its own is made for it. */
+    /** Requires root to mount a tmpfs. */
     @Test
     void aDiskThatWasFullTakesRowsAgain() throws Exception {
         Path disk = Files.createDirectory(directory.resolve("disk"));
-        assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", disk.toString()), "only root can mount");
+        assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", disk.toString()), "mounting requires root");
         try (Owner owner = new Owner(disk.resolve("local"), storage, 1)) {
             owner.restore(null);
             owner.put(0, "a", "1");
@@ -469,7 +469,8 @@ class RocksCheckpointStoreTest {
             }
             checkpoint(owner, 20);
         } finally {
-            // RocksDB's library may have been loaded from there, and stays until the process ends.
+            // Unmount lazily: the RocksDB library may have been loaded from this mount and stays mapped until the
+            // process exits.
             assertThat(run("umount", "--lazy", disk.toString())).isTrue();
         }
         try (Owner next = owner(2)) {
@@ -477,7 +478,7 @@ class RocksCheckpointStoreTest {
         }
     }
 
-    /** As root only. */
+    /** Requires root to mount a tmpfs. */
     @Test
     void aDiskThatIsFullOfOutdatedRowsTakesACheckpoint() throws Exception {
         try (Owner first = owner(1)) {
@@ -486,7 +487,7 @@ class RocksCheckpointStoreTest {
             checkpoint(first, 10);
         }
         Path disk = Files.createDirectory(directory.resolve("disk"));
-        assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", disk.toString()), "only root can mount");
+        assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", disk.toString()), "mounting requires root");
         try (Owner second = new Owner(disk, storage, 2)) {
             Path outdated =
                     Files.createDirectories(disk.resolve("p-0/rows-1-1")).resolve("000099.sst");
@@ -499,7 +500,9 @@ class RocksCheckpointStoreTest {
         }
     }
 
-    /** As root only. Without a free inode no directory can be made, as on a disk without a free block. */
+    /**
+     * Requires root to mount a tmpfs. Exhausting the inodes makes directory creation fail, as it would on a full disk.
+     */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void outdatedRowsThatLeaveNoRoomForADirectoryAreDeleted(boolean hasCheckpoint) throws Exception {
@@ -511,7 +514,8 @@ class RocksCheckpointStoreTest {
             }
         }
         Path disk = Files.createDirectory(directory.resolve("disk"));
-        assumeTrue(run("mount", "-t", "tmpfs", "-o", "nr_inodes=100", "tmpfs", disk.toString()), "only root can mount");
+        assumeTrue(
+                run("mount", "-t", "tmpfs", "-o", "nr_inodes=100", "tmpfs", disk.toString()), "mounting requires root");
         try (Owner second = new Owner(disk, storage, 2)) {
             Path outdated = Files.createDirectories(disk.resolve("p-0/rows-1-1"));
             assertThatThrownBy(() -> {
@@ -563,7 +567,10 @@ class RocksCheckpointStoreTest {
                 .isEqualTo(kind));
     }
 
-    /** Dies between any two operations of the storage, with the last one done or not; the next owner finds all in order. */
+    /**
+     * Crashes at each storage operation, both before and after it takes effect. The next owner must recover a
+     * consistent state.
+     */
     @Test
     void aCrashAnywhereLeavesTheOldOrTheNewCheckpoint() throws IOException {
         int operations = live(Integer.MAX_VALUE, false);
@@ -584,7 +591,7 @@ class RocksCheckpointStoreTest {
         Random random = new Random(last);
         MortalStorage mortal = new MortalStorage(storage);
         mortal.dieAt(last, lastTakesEffect);
-        String when = "dead at operation " + last + (lastTakesEffect ? ", done" : ", not done");
+        String when = "crash at operation " + last + (lastTakesEffect ? ", applied" : ", not applied");
         try (Owner first = new Owner(local, mortal, 1)) {
             first.restore(null);
             for (long frame = 10; frame <= 40; frame += 10) {
@@ -592,7 +599,8 @@ class RocksCheckpointStoreTest {
                 checkpoint(first, frame);
             }
             first.save(41, "never published");
-            // RocksDB compacts when it likes: with fewer table files to store there may be no operation of that number.
+            // Compaction timing is nondeterministic, so with fewer table files to upload the crash point may not be
+            // reached.
             assertThat(mortal.isDead()).as(when).isFalse();
         } catch (LogException e) {
             assertThat(mortal.isDead()).as(when).isTrue();
@@ -606,7 +614,7 @@ class RocksCheckpointStoreTest {
             change(second, random, 100);
             checkpoint(second, 50);
             checkpoint(second, 60);
-            second.save(61, "all that is not needed is deleted when this returns");
+            second.save(61, "waits for pending deletions");
         }
         assertThat(chunkFiles().stream()
                         .map(CheckpointChunks::fileName)

@@ -41,7 +41,7 @@ class FileKeyManagerTest {
 
         Files.move(next, file, StandardCopyOption.REPLACE_EXISTING);
         eventually(() -> !shown(keys).equals(first));
-        // A handshake that has begun goes on with what it began with.
+        // A handshake in progress continues to use the previous certificate.
         assertThat(keys.getCertificateChain(alias)[0]).isEqualTo(first);
         assertThat(keys.getPrivateKey(alias)).isNotNull();
     }

@@ -1,6 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
-/** Tests with certificates that are made for each of them. */
+/** TLS tests. Each test generates its own certificates. */
 @NullMarked
 package io.headrace.persistence.tls;
 

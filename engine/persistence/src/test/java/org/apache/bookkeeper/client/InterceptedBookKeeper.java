@@ -7,14 +7,16 @@ import org.apache.bookkeeper.conf.ClientConfiguration;
 import org.apache.bookkeeper.proto.BookieClient;
 
 /**
- * A client of BookKeeper that lets a test stand between it and the bookies. It is in this package because only the client's own
- * classes may say how it reaches them.
+ * A BookKeeper client that lets tests intercept bookie requests. It is in this package because the method it overrides
+ * is package-private.
  */
 public final class InterceptedBookKeeper extends BookKeeper {
-    /** Null until the client has been made. */
+    /** Null while the superclass constructor is running. */
     private final BookieClient intercepted;
 
-    /** Connects. {@code intercept} is given the usual way to bookies, which the client goes on to own. */
+    /**
+     * Creates a connected client. {@code intercept} wraps the default bookie client, which this instance still owns.
+     */
     public InterceptedBookKeeper(ClientConfiguration configuration, UnaryOperator<BookieClient> intercept)
             throws IOException, InterruptedException, BKException {
         super(configuration);
@@ -26,7 +28,7 @@ public final class InterceptedBookKeeper extends BookKeeper {
         return intercepted == null ? super.getBookieClient() : intercepted;
     }
 
-    /** An interrupt does not keep it from ending, and is kept. */
+    /** Closes the client. If interrupted, restores the interrupt flag instead of throwing. */
     @Override
     public void close() throws BKException {
         try {

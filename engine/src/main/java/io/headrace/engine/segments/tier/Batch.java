@@ -12,14 +12,14 @@ import io.netty.buffer.CompositeByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Data of one segment that goes from the log into a chunk in one write. It is gathered from frames in memory and then no
- * longer depends on the caches, so it can wait until more frames have been read back.
+ * Data from one segment that is flushed to a chunk in a single write. Once gathered from in-memory frames, the batch is
+ * independent of the caches, so it can wait while more frames are read back.
  */
 final class Batch {
-    /** Most bytes that are copied in one turn. */
+    /** Maximum number of bytes copied per turn. */
     private static final int COPIED_BYTES = 4 << 20;
 
-    /** Smaller amounts are always copied: a reference would keep a slab of at least this size in memory. */
+    /** Smaller amounts are always copied, because a slice would pin a slab of at least this size. */
     private static final int REFERRED_BYTES = 1 << 20;
 
     private final ByteBufAllocator allocator;
@@ -27,7 +27,7 @@ final class Batch {
     private long to;
     private @Nullable ByteBuf bytes;
 
-    /** @param from where it begins in the segment */
+    /** @param from the segment offset at which the batch starts */
     Batch(ByteBufAllocator allocator, long from) {
         this.allocator = allocator;
         this.from = from;
@@ -38,7 +38,7 @@ final class Batch {
         return from;
     }
 
-    /** Where the next bytes belong. */
+    /** Returns the end offset (exclusive) of the batch in the segment. */
     long to() {
         return to;
     }
@@ -48,11 +48,12 @@ final class Batch {
     }
 
     /**
-     * Adds committed extents, as far as they are in memory. If there is no memory for a copy, releases the batch and throws.
+     * Adds consecutive committed extents that are in memory. If allocating a copy fails, releases the batch and
+     * rethrows.
      *
-     * @param index of the extent that begins at {@link #to}
-     * @param limit most bytes of the batch; an extent that alone is larger makes a batch of its own
-     * @return the index after the last one
+     * @param index the index of the extent that starts at {@link #to}
+     * @param limit the maximum batch size in bytes; a larger extent forms a single-extent batch
+     * @return the index after the last extent added
      */
     int add(
             Segment segment,
@@ -98,7 +99,7 @@ final class Batch {
         return at;
     }
 
-    /** Whether to copy, because the pieces are small or references would keep more than twice the wanted bytes in memory. */
+    /** Returns whether to copy, because the pieces are small or slices would pin more than twice their size. */
     private static boolean isCopied(Gathering gathering, long frameBytes) {
         return !gathering.isEmpty() && (!gathering.refers() || frameBytes > 2L * gathering.total());
     }
@@ -116,11 +117,11 @@ final class Batch {
         }
     }
 
-    /** The gathered bytes, of which there must be some. The caller owns them from here on. */
+    /** Returns the gathered bytes and transfers ownership to the caller. The batch must not be empty. */
     ByteBuf take() {
         ByteBuf all = bytes;
         if (all == null) {
-            throw new IllegalStateException("there is nothing to write");
+            throw new IllegalStateException("batch is empty");
         }
         bytes = null;
         return all;

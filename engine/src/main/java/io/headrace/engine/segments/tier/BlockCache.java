@@ -14,29 +14,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Cache of what a partition has read from chunks, in blocks of a fixed size. The last block of a chunk may be shorter. When
- * the budget is used up, the least recently used block is evicted and its memory used again, unless a reply still refers to
- * it: fresh memory comes from the system, which clears it first.
+ * Caches a partition's chunk data in fixed-size blocks; the last block of a chunk may be shorter. When the budget is
+ * exhausted, the least recently used block is evicted. Its memory is reused unless a reply still references it, which
+ * avoids the cost of the OS zeroing new memory.
  */
 public final class BlockCache {
     private static final Logger LOG = LoggerFactory.getLogger(BlockCache.class);
 
     public static final int BLOCK_BYTES = 256 << 10;
 
-    /** Blocks that each partition can always have: enough to read ahead for one reader. */
+    /** Number of blocks guaranteed to each partition, enough for one reader's read-ahead. */
     public static final int OWN_BLOCKS = 8;
 
     private static final int BLOCK_BITS = Integer.numberOfTrailingZeros(Extents.MAX_CHUNK_BYTES / BLOCK_BYTES);
 
-    /** A tick gives back this part, an eighth, of the blocks beyond the partition's fair share. */
+    /** Each tick releases an eighth of the blocks in excess of the partition's fair share. */
     private static final int PART_GIVEN_BACK = 8;
 
     /**
-     * A block in memory.
+     * A cached block.
      *
-     * @param from index of the first valid byte; above 0 only after a damaged range
-     * @param chunk that it is a part of
-     * @param sequential whether it was read for a reader that goes on from block to block
+     * @param from the index of the first valid byte; nonzero only after a damaged range
+     * @param chunk the chunk that contains the block
+     * @param sequential whether the block was fetched for a sequential reader
      */
     record Block(ByteBuf bytes, int from, Chunk chunk, boolean sequential) {}
 
@@ -44,7 +44,7 @@ public final class BlockCache {
     private final ByteBufAllocator allocator;
     private final Map<Long, Block> blocks = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** Blocks taken from the budget: those in the cache and those being filled. */
+    /** Number of blocks acquired from the budget, whether cached or being filled. */
     private int held;
 
     private int refusals;
@@ -59,12 +59,12 @@ public final class BlockCache {
         return chunk << BLOCK_BITS | block;
     }
 
-    /** Number of the last block of a chunk; 0 if it has none. */
+    /** Returns the index of a chunk's last block, or 0 if the chunk is empty. */
     static int lastBlock(Chunk chunk) {
         return Math.max(0, chunk.length() - 1) / BLOCK_BYTES;
     }
 
-    /** Whether a block is in memory. Unlike {@link #get} this does not count as a use of it. */
+    /** Returns whether a block is cached. Unlike {@link #get}, does not update the LRU order. */
     boolean has(long key) {
         return blocks.containsKey(key);
     }
@@ -75,8 +75,8 @@ public final class BlockCache {
     }
 
     /**
-     * Memory for one more block, to be given to {@link #put} or {@link #giveBack}; null if all blocks are being filled, or if
-     * the process has no direct memory left.
+     * Acquires a block buffer, which must be passed to {@link #put} or {@link #giveBack}. Returns null if all blocks
+     * are being filled or direct memory is exhausted.
      */
     @Nullable
     public ByteBuf take() {
@@ -96,14 +96,14 @@ public final class BlockCache {
         try {
             return allocator.directBuffer(BLOCK_BYTES, BLOCK_BYTES);
         } catch (OutOfMemoryError e) {
-            LOG.debug("There is no memory for another block", e);
+            LOG.debug("Failed to allocate a cache block", e);
             budget.giveBack(held);
             held--;
             return null;
         }
     }
 
-    /** Keeps a block, in place of an earlier one. */
+    /** Caches a block, replacing any previous entry. */
     void put(long key, Block block) {
         Block former = blocks.put(key, block);
         if (former != null) {
@@ -118,7 +118,7 @@ public final class BlockCache {
     }
 
     /**
-     * Gives some blocks back if this partition has more than its fair share and others were refused theirs since the last
+     * Releases some blocks if this partition exceeds its fair share and another was denied its share since the last
      * tick.
      */
     void tick() {

@@ -24,18 +24,18 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls the storage by chunk number and delivers its answers in a turn of the partition. A chunk's name is
- * {@code partition-tag/number-epoch}, with the tag in hexadecimal, and with {@link ChunkName#CHECKSUM_SUFFIX} unless
- * version 0.1.0 wrote it.
+ * Calls the storage by chunk number and delivers its responses in a partition turn. Chunks are named
+ * {@code partition-tag/number-epoch}, with a hexadecimal tag, followed by {@link ChunkName#CHECKSUM_SUFFIX} unless
+ * written by version 0.1.0.
  */
 final class ChunkAccess {
     private static final long FIRST_PAUSE_MILLIS = 100;
     private static final long LONGEST_PAUSE_MILLIS = 12_800;
 
-    /** Receives an answer, in a turn. */
+    /** Handles a successful response in a turn. */
     interface Answered<T> extends BiConsumer<T, Turn<SegmentCommand, SegmentReply>> {}
 
-    /** Receives a failure, in a turn. */
+    /** Handles a failure in a turn. */
     interface Failed extends BiConsumer<StorageException, Turn<SegmentCommand, SegmentReply>> {}
 
     private final Tier tier;
@@ -51,7 +51,7 @@ final class ChunkAccess {
         this.completions = completions;
     }
 
-    /** The pause of one kind of call to the storage, which is rarely called while it is away. */
+    /** Creates the backoff for one kind of storage call, which limits the retry rate during an outage. */
     static Backoff newBackoff() {
         return new Backoff(FIRST_PAUSE_MILLIS, LONGEST_PAUSE_MILLIS);
     }
@@ -60,23 +60,23 @@ final class ChunkAccess {
         this.epoch = epoch;
     }
 
-    /** Epoch of this owner. */
+    /** Returns this owner's epoch. */
     long epoch() {
         return epoch;
     }
 
-    /** Has a segment brought into memory. */
+    /** Requests that a segment be loaded into memory. */
     void load(long segment) {
         tier.self().accept(new OwnCommand.LoadSegment(segment));
     }
 
-    /** Whether there is a storage. Without one, none of the methods that call it may be used. */
+    /** Returns whether a storage is configured. If not, methods that access it must not be called. */
     boolean isPossible() {
         return tier.storage() != null;
     }
 
     private ChunkStorage storage() {
-        return Objects.requireNonNull(tier.storage(), "there is no long-term storage");
+        return Objects.requireNonNull(tier.storage(), "no long-term storage is configured");
     }
 
     boolean readableBeforeSeal() {
@@ -87,26 +87,26 @@ final class ChunkAccess {
         return storage().traits().merges();
     }
 
-    /** Whether a join that has this chunk as a source or target consumes its sources. */
+    /** Returns whether a join with this chunk as a source or target consumes its sources. */
     boolean mergeConsumesSources(long chunk) {
         return !chunks.hasChecksums(chunk) && storage().traits().mergeConsumesSources();
     }
 
-    /** Message of the last failure. */
+    /** Returns the message of the last failure. */
     String problem() {
         return problem;
     }
 
-    /** A number that no chunk of this epoch has had. */
+    /** Allocates a chunk number that is unique within this epoch. */
     long nextNumber() {
         number = Math.max(number + 1, chunks.next());
         if (number > Extents.MAX_CHUNK_NUMBER) {
-            throw new IllegalStateException("there are no numbers left for chunks");
+            throw new IllegalStateException("chunk numbers are exhausted");
         }
         return number;
     }
 
-    /** What the names of all chunks of this partition begin with. */
+    /** Returns the common prefix of this partition's chunk names. */
     String prefix() {
         return chunks.directory(tier.partition());
     }
@@ -119,7 +119,10 @@ final class ChunkAccess {
         return name(chunk.number(), chunk.epoch());
     }
 
-    /** Whether a failed read indicates damage. A chunk that a running join may have consumed is not missing. */
+    /**
+     * Returns whether a read failure indicates corrupt or missing data. Excludes chunks that an in-progress join may
+     * have consumed.
+     */
     boolean isDamage(Chunk chunk, StorageException failure) {
         return failure.isDamage() && !(mergeConsumesSources(chunk.number()) && chunks.isJoining(chunk.number()));
     }
@@ -186,7 +189,7 @@ final class ChunkAccess {
                         completions.callback(done, noted(failed), ChunkAccess::nothing));
     }
 
-    /** Joins chunks, whose rows must be in memory. */
+    /** Joins chunks. The source chunks' rows must be in memory. */
     void merge(ChunkJoin target, Answered<Long> done, Failed failed) {
         List<ChunkSlice> slices = target.sources().stream()
                 .map(source -> new ChunkSlice(name(source.chunk(), epochOf(source.chunk())), source.length()))
@@ -202,7 +205,7 @@ final class ChunkAccess {
     private long epochOf(long chunk) {
         Chunk row = chunks.find(chunk);
         if (row == null) {
-            throw new IllegalStateException("chunk " + chunk + " is joined and not known");
+            throw new IllegalStateException("join source chunk " + chunk + " does not exist");
         }
         return row.epoch;
     }

@@ -21,13 +21,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes garbage from the storage: unused chunks, once the log has committed that no segment refers to them, and orphans,
- * which former owners created in the partition's directory and never recorded. Orphans are found by listing the directory
- * when an owner begins, and again at ever longer intervals: a former owner that stood still for a while writes on until its
- * log refuses it.
+ * Deletes unused chunks and orphans from storage. An unused chunk is deleted once the removal of its last reference is
+ * committed. Orphans are chunks that previous owners created in the partition's directory but never logged. They are
+ * found by listing the directory at startup and then at increasing intervals, because a stalled previous owner may keep
+ * writing until the log fences it.
  *
- * <p>A chunk of an earlier epoch that this owner does not know after recovery can never become known: all records of its
- * creator stand in the log before this epoch. So even an owner that was itself replaced deletes nothing that counts.
+ * <p>A chunk from an earlier epoch that is absent from the recovered state can never become referenced, since all of
+ * its creator's records precede this epoch in the log. Even a replaced owner therefore never deletes live data.
  */
 public final class ChunkDeletions {
     private static final int IN_FLIGHT = 8;
@@ -35,7 +35,7 @@ public final class ChunkDeletions {
     private static final long FIRST_PAUSE_MILLIS = 60_000;
     private static final long LONGEST_PAUSE_MILLIS = 24 * 60 * 60_000;
 
-    /** Most unused chunks that are taken up at a time. */
+    /** Maximum number of unused chunks queued per scan. */
     private static final int CHUNKS_PER_LOOKUP = 256;
 
     private final Chunks chunks;
@@ -45,10 +45,10 @@ public final class ChunkDeletions {
     private final Deque<Chunk> unused = new ArrayDeque<>();
     private final Deque<String> orphans = new ArrayDeque<>();
 
-    /** The {@link #unused} chunks are deleted only when this frame is committed. */
+    /** The frame that must be committed before the {@link #unused} chunks are deleted. */
     private long unusedIn;
 
-    /** Where the next look for unused chunks begins: one that cannot be deleted must not hide those behind it. */
+    /** Start of the next scan for unused chunks, so that an undeletable chunk does not block later ones. */
     private long lookFrom;
 
     private boolean looking;
@@ -56,7 +56,7 @@ public final class ChunkDeletions {
     private boolean listing;
     private @Nullable String next;
 
-    /** When the next look begins, in milliseconds since the Unix epoch. */
+    /** Time of the next directory listing, in epoch milliseconds. */
     private long lookMillis;
 
     private long pauseMillis = FIRST_PAUSE_MILLIS;
@@ -86,8 +86,8 @@ public final class ChunkDeletions {
     }
 
     /**
-     * Takes up the next unused chunks, among them those that could not be deleted before. Called while no deletion is under
-     * way.
+     * Queues the next unused chunks, including those whose deletion failed earlier. Called only when no deletion is in
+     * flight.
      */
     private void look(Turn<SegmentCommand, SegmentReply> turn) {
         List<Chunk> found = chunks.rows().unused(lookFrom, CHUNKS_PER_LOOKUP);
@@ -102,21 +102,22 @@ public final class ChunkDeletions {
         }
         boolean isLast = found.size() < CHUNKS_PER_LOOKUP;
         if (!isLast || lookFrom > 0) {
-            // There may be others, behind these or before them.
+            // There may be more unused chunks before or after this range.
             chunks.unnoticed();
         }
         lookFrom = isLast ? 0 : found.get(CHUNKS_PER_LOOKUP - 1).number + 1;
     }
 
     /**
-     * The source of a join is kept until a checkpoint names the target: a rebuild would otherwise lose old data. A failing storage may be full
-     * and unable to store that checkpoint, so then deletion comes first.
+     * Returns whether a join source must be kept until a checkpoint references the target; a rebuild would otherwise
+     * lose old data. A failing storage may be too full to store that checkpoint, so deletion takes priority in that
+     * case.
      */
     private boolean isNeededForRebuild(Chunk chunk, Turn<SegmentCommand, SegmentReply> turn) {
         return chunks.joinedIn(chunk.number()) > turn.rebuildFrame() && !writer.isFailing();
     }
 
-    /** Begins as many deletions as may be under way. Each that has succeeded calls for the next one. */
+    /** Starts deletions up to the concurrency limit. Each successful deletion starts the next. */
     private void deleteNext(Turn<SegmentCommand, SegmentReply> turn) {
         while (inFlight < IN_FLIGHT && !unused.isEmpty() && unusedIn <= turn.committedFrame()) {
             delete(unused.remove());
@@ -155,7 +156,7 @@ public final class ChunkDeletions {
                 (failure, turn) -> {
                     inFlight--;
                     backoff.failed(turn.now());
-                    // A later listing finds it again. Were it kept, no further page would be listed.
+                    // A later listing finds the orphan again. Requeuing it would block the listing of further pages.
                 });
     }
 
@@ -196,10 +197,13 @@ public final class ChunkDeletions {
         }
     }
 
-    /** What a chunk's name says. */
+    /** The components of a chunk name. */
     private record Named(long number, long epoch) {}
 
-    /** Null if it is not a name that this partition gives: what is named otherwise is not ours to delete. */
+    /**
+     * Parses a chunk name. Returns null if the name does not follow this partition's scheme; such files must not be
+     * deleted.
+     */
     private @Nullable Named named(String name) {
         String own = name.startsWith(access.prefix())
                 ? name.substring(access.prefix().length())

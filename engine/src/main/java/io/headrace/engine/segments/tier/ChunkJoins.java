@@ -30,24 +30,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Joins small chunks that follow each other in a segment into larger ones, one join at a time. Each join is logged before
- * it begins: a storage may consume the sources, so this owner or the next repeats the same join until its outcome is known.
- * Chunks that a former owner or a failed write has left open are sealed, so that they can be joined, too.
+ * Joins consecutive small chunks of a segment into larger ones, one join at a time. Each join is logged before it
+ * starts. Since the storage may consume the sources, this owner or the next retries the same join until its outcome is
+ * known. Chunks left open by a previous owner or a failed write are sealed so that they can also be joined.
  *
- * <p>Chunks without checksums are not joined: the result would vouch for data that was never verified.
+ * <p>Chunks without checksums are not joined, because that would add valid checksums to unverified data.
  */
 final class ChunkJoins {
     private static final Logger LOG = LoggerFactory.getLogger(ChunkJoins.class);
 
-    /** Most segments that wait to be looked at. Others are considered again when they get their next chunk. */
+    /** Maximum number of queued candidate segments. Others are reconsidered when they complete their next chunk. */
     private static final int MAX_CANDIDATES = 1_024;
 
-    /** Only this many of a segment's last pieces are looked at. Earlier ones were looked at when they were the last. */
+    /** Number of trailing pieces examined per segment. Earlier pieces were covered by previous scans. */
     private static final int LAST_PIECES = 1_024;
 
     /**
-     * Where every flush makes an object, objects of this size are not joined. A join passes through this process to verify the data,
-     * which would triple the traffic of a busy stream.
+     * On storage that creates one object per flush, objects of at least this size are not joined. A join streams the
+     * data through this process for verification, which would triple the traffic of a busy stream.
      */
     private static final int LARGE_OBJECT_BYTES = 4 << 20;
 
@@ -59,10 +59,10 @@ final class ChunkJoins {
     private final StorageWriter writer;
     private final Backoff backoff = ChunkAccess.newBackoff();
 
-    /** Segments that have got another whole chunk since they were looked at. */
+    /** Segments that have completed a chunk since they were last examined. */
     private final Set<Segment> candidates = new LinkedHashSet<>();
 
-    /** Sources of joins that met damage. They are left alone, so that later chunks of their segments are still joined. */
+    /** Sources of joins that failed on corrupt or missing data. Excluded so that later chunks can still be joined. */
     private final Set<Long> excluded = new HashSet<>();
 
     private boolean busy;
@@ -70,13 +70,13 @@ final class ChunkJoins {
     /** Whether an abandoned join was logged since the last successful one. */
     private boolean abandonedReported;
 
-    /** Number of the join that was tried last. */
+    /** Number of the most recently attempted join. */
     private long tried;
 
-    /** Number of the last join that was said to fail. */
+    /** Number of the last join for which a warning was logged. */
     private long said;
 
-    /** The unsealed chunk that {@link #nextLeft} considered last, and when it last had considered all of them. */
+    /** The last unsealed chunk examined by {@link #nextLeft}, and the time of its last complete pass. */
     private long considered;
 
     private long consideredAt;
@@ -88,7 +88,7 @@ final class ChunkJoins {
         this.writer = writer;
     }
 
-    /** A segment may have chunks that can be joined. */
+    /** Queues a segment that may have joinable chunks. */
     void consider(Segment segment) {
         if (access.merges()
                 && segment.extents() != null
@@ -128,7 +128,7 @@ final class ChunkJoins {
         }
     }
 
-    /** Begins work that may need rows which are not in memory. */
+    /** Schedules a task that may need to load rows. */
     private void begin(Turn<SegmentCommand, SegmentReply> turn, Consumer<Turn<SegmentCommand, SegmentReply>> work) {
         busy = true;
         OwnCommand.StorageTask.begin(turn, work, () -> busy = false);
@@ -147,7 +147,7 @@ final class ChunkJoins {
         new TierRecord.JoinBegun(segment.id(), access.nextNumber(), access.epoch(), sources).logTo(turn);
     }
 
-    /** Whether the segment of a join is in memory, which the end of the join changes. If it is not, has it loaded. */
+    /** Returns whether the join's segment is in memory, as required to complete the join. If not, requests a load. */
     private boolean isLoaded(ChunkJoin join) {
         boolean loaded = join.segment() == 0 || state.hot(join.segment()) != null;
         if (!loaded) {
@@ -156,7 +156,10 @@ final class ChunkJoins {
         return loaded;
     }
 
-    /** The first run of small chunks that is long enough for a join. If there is none, the result is shorter or empty. */
+    /**
+     * Returns the first run of small chunks that is long enough to join, or a shorter, possibly empty run if there is
+     * none.
+     */
     private Collection<Chunk> run(Segment segment) {
         Map<Long, Chunk> run = new LinkedHashMap<>();
         Extents extents = segment.extents();
@@ -169,7 +172,7 @@ final class ChunkJoins {
         for (int i = Math.max(0, extents.count() - LAST_PIECES); i < extents.count(); i++) {
             if (extents.isInChunk(i)
                     && (run.containsKey(extents.chunk(i)) || (last != null && extents.chunk(i) == last.number()))) {
-                // The chunk may also come back behind one that was merged in between: a join moves all its pieces.
+                // A chunk can reappear after a piece merged from another segment. A join remaps all of its pieces.
                 continue;
             }
             if (i >= known && mayBeSmall(segment, extents, i)) {
@@ -195,10 +198,10 @@ final class ChunkJoins {
     }
 
     /**
-     * Drops the first chunks of a run while each is larger than all that follow it together. So a large chunk is not copied
-     * again for each few small ones that are added behind it, but only when the result is at least twice its size.
+     * Drops leading chunks from a run while each is larger than the rest combined. A large chunk is thus copied again
+     * only if the result is at least twice its size.
      *
-     * @param bytes of the run
+     * @param bytes the total size of the run
      */
     private static void dropLarge(Map<Long, Chunk> run, long bytes) {
         long rest = bytes;
@@ -212,10 +215,7 @@ final class ChunkJoins {
         }
     }
 
-    /**
-     * Makes sure that the chunk rows of the next pieces are in memory. Returns the index of the first piece that this did
-     * not cover.
-     */
+    /** Requires the chunk rows of the next pieces to be in memory. Returns the index of the first piece not covered. */
     private int need(Segment segment, Extents extents, int from) {
         List<Long> numbers = new ArrayList<>();
         int i = from;
@@ -229,7 +229,7 @@ final class ChunkJoins {
         return i;
     }
 
-    /** Whether a piece may be in a small chunk that is complete, as far as the segment knows. */
+    /** Returns whether a piece may be in a small, complete chunk, without reading the chunk's row. */
     private boolean mayBeSmall(Segment segment, Extents extents, int index) {
         return extents.isInChunk(index)
                 && extents.end(index, segment.length()) - extents.offset(index) <= limits.rolloverBytes() / 2
@@ -245,7 +245,10 @@ final class ChunkJoins {
                 && !writer.isOpen(chunk.number());
     }
 
-    /** The next unsealed chunk that this owner does not write to; null if there is none, or all were considered lately. */
+    /**
+     * Returns the next unsealed chunk that this owner is not writing to, or null if there is none or all were checked
+     * recently.
+     */
     private @Nullable Chunk nextLeft(long now) {
         Chunk next = state.chunks().growingAfter(considered);
         while (next != null && writer.isOpen(next.number())) {
@@ -265,7 +268,7 @@ final class ChunkJoins {
         busy = true;
         access.seal(chunk, (length, turn) -> sealed(chunk, turn), (failure, turn) -> {
             if (failure.kind() == Kind.NOT_FOUND) {
-                // A missing chunk cannot grow either. Readers and the scrubber report it.
+                // Treat a missing chunk as sealed, since it cannot grow. Readers and the scrubber report it.
                 sealed(chunk, turn);
             } else {
                 busy = false;
@@ -281,11 +284,11 @@ final class ChunkJoins {
             new TierRecord.ChunkSealed(chunk.number()).logTo(turn);
             consider(chunk.segment());
         }
-        // A former owner may have left thousands of them.
+        // Continue immediately, since a previous owner may have left thousands of unsealed chunks.
         tick(turn);
     }
 
-    /** Considers the segment with this number if it is in memory. */
+    /** Queues the segment with the given ID if it is in memory. */
     private void consider(long number) {
         Segment segment = state.hot(number);
         if (segment != null) {
@@ -325,7 +328,7 @@ final class ChunkJoins {
                     } else if (!isFirst && said != join.number()) {
                         said = join.number();
                         LOG.warn(
-                                "chunks cannot be joined, and those of other segments wait for them; this is tried again: {}",
+                                "Chunk join failed and is blocking joins for other segments; retrying:" + " {}",
                                 failure.getMessage());
                     }
                 });
@@ -334,15 +337,17 @@ final class ChunkJoins {
     private void reportAbandoned(StorageException failure) {
         if (!abandonedReported) {
             abandonedReported = true;
-            LOG.warn("the storage rejected a join, so small chunks may accumulate: {}", failure.getMessage());
+            LOG.warn("Storage rejected a chunk join, so small chunks may accumulate: {}", failure.getMessage());
         }
     }
 
     /**
-     * Whether the join has certainly not happened and never will, so that what there may be of the target can be deleted.
+     * Returns whether the join has definitely failed and cannot complete later, so that any partial target can be
+     * deleted.
      *
-     * @param isFirst whether this was the first attempt: an earlier one may have consumed the sources, or may still do so.
-     *     A missing source proves nothing even then: they may have been consumed, and the answer lost below the storage
+     * @param isFirst whether this was the first attempt; an earlier attempt may have consumed the sources or may still
+     *     do so. Even on the first attempt, a missing source is inconclusive, because a lower layer may have lost the
+     *     response after the sources were consumed
      */
     private static boolean isHopeless(Kind failure, boolean isFirst, boolean consumesSources) {
         return switch (failure) {

@@ -29,31 +29,32 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches blocks of chunks into memory. A read that needs a missing block is deferred and executed again when the block is
- * there; all reads that wait for a block share one call of the storage. For a reader that goes on from block to block some
- * are fetched ahead, unless other fetches wait.
+ * Fetches chunk blocks into the cache. A read that misses the cache is deferred until its block is loaded, and all
+ * reads waiting for the same block share one storage call. Sequential readers trigger read-ahead unless other fetches
+ * are queued.
  *
- * <p>A fetch that fails is repeated until it succeeds, or until nothing refers to the chunk any more: an unreadable chunk
- * is never taken for a missing one. If the storage reports damage, the fetch shrinks to the intact bytes around the one that is
- * wanted. If that byte is damaged in two attempts, the read fails. Damage is not cached, so a restored chunk is readable at once.
+ * <p>A failed fetch is retried until it succeeds or the chunk is no longer referenced, so an unavailable chunk is never
+ * mistaken for a missing one. If the storage reports a damaged range, the fetch shrinks to the intact bytes around the
+ * requested byte. If that byte is corrupt or missing in two attempts, the read fails. Failures are not cached, so a
+ * restored chunk is readable immediately.
  */
 public final class ChunkReads {
     private static final int FETCHES_MAX = 8;
     private static final int BLOCKS_AHEAD = 8;
 
-    /** Reads of less than this are copied: a reply that refers to a block keeps all of it in memory. */
+    /** Smaller reads are copied, because a slice would pin the whole block. */
     private static final int REFERRED_BYTES = BlockCache.BLOCK_BYTES / 4;
 
-    /** Ends a waiting read without data. A client that still wants some asks again. */
+    /** Completes a waiting read without data. The client retries if it is still reading. */
     private static final SegmentReply.Data NOTHING = new SegmentReply.Data(Unpooled.EMPTY_BUFFER, false, false);
 
-    /** Executes a command that was deferred. Must not throw, since other commands wait behind it. */
+    /** Executes a deferred command. Must not throw, since other commands are queued after it. */
     public interface Execution {
         void execute(
                 SegmentCommand command, ReplyTo<? super SegmentReply> replyTo, Turn<SegmentCommand, SegmentReply> turn);
     }
 
-    /** A read that waits for a fetch. */
+    /** A read waiting for a fetch. */
     private static final class Waiter {
         final Fetch fetch;
         final Read command;
@@ -66,7 +67,7 @@ public final class ChunkReads {
         }
     }
 
-    /** Consecutive blocks of a chunk that are being fetched, or will be when it is their turn or after a failure. */
+    /** A fetch of consecutive blocks of a chunk that is queued, in flight or awaiting a retry. */
     private static final class Fetch {
         final Chunk chunk;
         final int block;
@@ -74,7 +75,7 @@ public final class ChunkReads {
         final ReadWindow window;
         int count;
 
-        /** The blocks that are being filled; empty while nothing is read. */
+        /** The blocks being filled; empty unless the fetch is in flight. */
         List<ByteBuf> memory = List.of();
 
         final Set<Waiter> waiters = new LinkedHashSet<>();
@@ -94,10 +95,10 @@ public final class ChunkReads {
     private final ChunkAccess access;
     private final BlockCache cache;
     private final Execution execution;
-    /** Fetches, by the key of each of their blocks. */
+    /** Pending fetches, indexed by each of their block keys. */
     private final Map<Long, Fetch> fetches = new HashMap<>();
 
-    /** Reads that wait, by connection, the longest waiting first. */
+    /** Waiting reads by connection, oldest first. */
     private final Map<Long, Set<Waiter>> waiting = new HashMap<>();
 
     private final Deque<Fetch> queue = new ArrayDeque<>();
@@ -107,13 +108,13 @@ public final class ChunkReads {
     private long hits;
     private long misses;
 
-    /** Whether reads that have waited are being executed again. They are not counted a second time. */
+    /** Set while deferred reads are re-executed, so that they are not counted twice. */
     private boolean repeats;
 
-    /** Set while the reads that waited for a damaged fetch are executed again. */
+    /** Set while re-executing the reads whose fetch found a damaged range. */
     private @Nullable ChunkDamage damage;
 
-    /** Chunk of the last block that was gathered for a sequential reader; null if there is none. */
+    /** Chunk of the last block served to a sequential reader, or null if none. */
     private @Nullable Chunk aheadOfChunk;
 
     private int aheadOfBlock;
@@ -125,25 +126,28 @@ public final class ChunkReads {
         this.execution = execution;
     }
 
-    /** Reads that found at least the beginning of their data in memory. */
+    /** Returns the number of reads whose first bytes were cached. */
     long hits() {
         return hits;
     }
 
-    /** Reads that had to wait. */
+    /** Returns the number of reads that waited for a fetch. */
     long misses() {
         return misses;
     }
 
-    /** Whether a fetch has failed more than once. A single failure is no sign: the chunk may have been deleted meanwhile. */
+    /**
+     * Returns whether a fetch has failed repeatedly. A single failure may just mean that the chunk was deleted
+     * concurrently.
+     */
     boolean isFailing() {
         return failed.stream().anyMatch(fetch -> fetch.backoff.hasFailedAgain());
     }
 
     /**
-     * Adds bytes of a chunk to what is gathered, as far as they are in memory without a gap.
+     * Gathers contiguous cached bytes of a chunk.
      *
-     * @return how many
+     * @return the number of bytes gathered
      */
     public int gather(long chunk, int offset, int length, Gathering into) {
         int at = offset;
@@ -174,8 +178,8 @@ public final class ChunkReads {
     }
 
     /**
-     * Reads ahead for the reader that has just been answered. Must not be called while blocks are being gathered: nothing
-     * retains them yet, so their memory could be taken for the next ones.
+     * Starts read-ahead for the read that was just served. Must not be called while gathering, because the blocks are
+     * not retained yet and their memory could be reused.
      */
     public void readAhead() {
         Chunk chunk = aheadOfChunk;
@@ -186,9 +190,8 @@ public final class ChunkReads {
     }
 
     /**
-     * Executes a read again, in a later turn, when the byte at an offset of a chunk is in memory. Throws
-     * {@code NotInMemory} if the chunk's row is not. If too many reads of the connection wait, the oldest is answered
-     * without data, as at the tail of a segment.
+     * Defers a read until the byte at a chunk offset is cached. Throws {@code NotInMemory} if the chunk's row is not in
+     * memory. As with tail reads, if the connection has too many waiting reads, the oldest receives an empty reply.
      */
     public void executeWhenLoaded(
             long chunk,
@@ -219,20 +222,20 @@ public final class ChunkReads {
                 .add(waiter);
     }
 
-    /** The damage that the fetch for the current read has found at an offset of a chunk; null if there is none. */
+    /** Returns the damaged range that the current read's fetch found at a chunk offset, or null if there is none. */
     public @Nullable ChunkDamage damageAt(long chunk, int offset) {
         return damage != null && damage.chunk() == chunk && damage.from() <= offset && offset < damage.to()
                 ? damage
                 : null;
     }
 
-    /** A connection has ended: gives up its reads. Their fetches go on. */
+    /** Fails the waiting reads of a closed connection. Their fetches continue. */
     public void disconnect(long connection) {
         Set<Waiter> reads = waiting.remove(connection);
         if (reads != null) {
             reads.forEach(waiter -> {
                 waiter.fetch.waiters.remove(waiter);
-                waiter.replyTo.lost("the connection has ended");
+                waiter.replyTo.lost("connection closed");
             });
         }
     }
@@ -241,7 +244,7 @@ public final class ChunkReads {
         Chunk chunk = chunks.find(number);
         if (chunk == null) {
             throw new LogException(
-                    LogException.Kind.CORRUPT, "a segment has data in chunk " + number + ", which does not exist");
+                    LogException.Kind.CORRUPT, "segment references chunk " + number + ", which does not exist");
         }
         return chunk;
     }
@@ -258,8 +261,8 @@ public final class ChunkReads {
     }
 
     /**
-     * Repeats a fetch that has failed. If no segment refers to the chunk any more, executes the waiting commands instead,
-     * which then find that out.
+     * Retries a failed fetch. If the chunk is no longer referenced, re-executes the waiting reads against the current
+     * state instead.
      */
     private void again(Fetch fetch, Turn<SegmentCommand, SegmentReply> turn) {
         long number = fetch.chunk.number();
@@ -281,7 +284,7 @@ public final class ChunkReads {
         cache.release();
     }
 
-    /** Has the blocks behind the given one fetched, unless enough of them are in memory or on their way. */
+    /** Prefetches the blocks after the given one, unless enough of them are cached or in flight. */
     private void readAhead(Chunk chunk, int block) {
         if (!queue.isEmpty() || reading >= FETCHES_MAX / 2) {
             return;
@@ -323,7 +326,7 @@ public final class ChunkReads {
             Chunk chunk = fetch.chunk;
             long offset = (long) fetch.block * BlockCache.BLOCK_BYTES;
             if (chunk.length() <= offset) {
-                // Nothing needs this block any more. The commands that wait for it find out in a turn of their own.
+                // The block is no longer needed. Its waiting reads are re-executed in a separate turn.
                 queue.remove();
                 failed.add(fetch);
                 continue;
@@ -360,7 +363,7 @@ public final class ChunkReads {
         }
         damage = isDamage ? fetch.window.confirm(failure, access.name(fetch.chunk)) : null;
         if (damage == null) {
-            // Repeated by a tick, and so only after the storage has proved its identity.
+            // Retry from a tick, which ensures that the storage identity has been verified first.
             fetch.backoff.failed(turn.now());
             failed.add(fetch);
             return;
@@ -373,11 +376,11 @@ public final class ChunkReads {
     }
 
     /**
-     * Takes memory for a fetch. If there is too little, the fetch covers fewer blocks, and commands that wait for the
-     * others ask again.
+     * Allocates blocks for a fetch. If memory is short, the fetch is shortened and reads of the omitted blocks are
+     * retried.
      *
-     * @param left bytes of the chunk from the first block on
-     * @return a buffer to be filled; null if there is no memory
+     * @param left the number of bytes to fetch, counted from the start of the first block
+     * @return the buffer to fill, or null if no memory is available
      */
     private @Nullable ByteBuf take(Fetch fetch, int left) {
         List<ByteBuf> taken = new ArrayList<>(fetch.count);
@@ -435,7 +438,7 @@ public final class ChunkReads {
         }
     }
 
-    /** Takes a read that is about to be executed from those that wait for its connection. */
+    /** Removes a read from its connection's waiting set before it is executed. */
     private void untie(Waiter waiter) {
         waiting.computeIfPresent(waiter.command.connection(), (connection, reads) -> {
             reads.remove(waiter);

@@ -19,14 +19,14 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Executes {@link SegmentCommand.Verify}: reads the next part of a segment from its chunk, bypassing the cache, and updates the
- * damage table. The caller keeps the position and sets the pace.
+ * Executes {@link SegmentCommand.Verify}: reads the next part of a segment from its chunk, bypassing the cache, and
+ * updates the damage table. The caller tracks the position and controls the rate.
  */
 final class ChunkVerifier {
     private static final int STEP_BYTES = 8 * BlockCache.BLOCK_BYTES;
     private static final int MAX_IN_FLIGHT = 4;
 
-    /** One read, which starts at {@code offset} of a segment. */
+    /** A single verification read, starting at {@code offset} in a segment. */
     private record Step(
             long segment, long offset, Chunk chunk, ReadWindow window, ReplyTo<? super SegmentReply> replyTo) {}
 
@@ -64,7 +64,7 @@ final class ChunkVerifier {
         turn.reply(replyTo, new SegmentReply.Verified(state.rows().nextId(id), 0, 0, 0, 0));
     }
 
-    /** Segments are enumerated by their rows, so new segments need rows first. */
+    /** Writes dirty segments first, because verification enumerates segments by their rows. */
     private void start(long changes, ReplyTo<? super SegmentReply> replyTo, Turn<SegmentCommand, SegmentReply> turn) {
         if (state.changed().write(changes)) {
             turn.replyConfirmed(replyTo, new SegmentReply.Verified(state.rows().nextId(0), 0, 0, 0, 0));
@@ -74,7 +74,8 @@ final class ChunkVerifier {
     }
 
     private Step step(Segment segment, Extents extents, int piece, long offset, ReplyTo<? super SegmentReply> replyTo) {
-        Chunk chunk = Objects.requireNonNull(state.chunks().find(extents.chunk(piece)), "a piece has no chunk");
+        Chunk chunk =
+                Objects.requireNonNull(state.chunks().find(extents.chunk(piece)), "piece references an unknown chunk");
         int from = extents.chunkOffset(piece) + (int) (offset - extents.offset(piece));
         long to = from + Math.min(extents.end(piece, segment.length()) - offset, STEP_BYTES - from % STEP_BYTES);
         return new Step(segment.id(), offset, chunk, new ReadWindow(chunk, from, from, to), replyTo);
@@ -82,7 +83,7 @@ final class ChunkVerifier {
 
     private void read(Step step) {
         if (inFlight.size() >= MAX_IN_FLIGHT) {
-            step.replyTo.lost("too many verifications are running");
+            step.replyTo.lost("too many verifications in progress");
             return;
         }
         int length = step.window.to() - step.window.from();
@@ -121,7 +122,8 @@ final class ChunkVerifier {
         Segment segment = state.find(step.segment);
         Extents extents = segment == null ? null : segment.extents();
         long bytes = 0;
-        // A truncation or join may have deleted the chunk during the read. Then the caller repeats this position.
+        // A truncation or join may have deleted the chunk during the read, in which case the caller retries this
+        // position.
         if (segment != null
                 && extents != null
                 && step.offset >= segment.startOffset()

@@ -13,11 +13,11 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Answers of the storage that wait for a turn of the partition. If the partition is lost before that, what they hold is
- * released.
+ * Queues storage responses until the partition processes them in a turn. If the partition is lost first, their
+ * resources are released.
  */
 public final class Completions {
-    /** One answer. */
+    /** A queued storage response. */
     private record Arrived(Consumer<Turn<SegmentCommand, SegmentReply>> goOn, Runnable discard) {}
 
     private final Consumer<SegmentCommand> self;
@@ -30,9 +30,9 @@ public final class Completions {
     }
 
     /**
-     * A callback whose answer is handled in a turn.
+     * Creates a callback whose result is handled in a turn.
      *
-     * @param discard receives the value if there will be no such turn
+     * @param discard releases the value if the partition is lost before that turn
      */
     <T> Callback<T> callback(
             BiConsumer<T, Turn<SegmentCommand, SegmentReply>> done,

@@ -8,17 +8,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reusable memory for large, short-lived copies. Copies are cut from blocks, front to back, and a block is filled again
- * when all its copies are released. An allocator would give that much memory back to the system each time, and the system
- * clears fresh memory first. Buffers are taken on one loop and may be released anywhere.
+ * Pools memory for large, short-lived copies. Buffers are sliced sequentially from blocks, and a block is reused once
+ * all of its slices are released. A regular allocator would return such large buffers to the OS, which zeroes them on
+ * each allocation. Buffers must be allocated on one event loop and may be released on any thread.
  */
 final class CopyMemory {
     static final int BLOCK_BYTES = 4 << 20;
 
-    /** A copy of a few bytes keeps its whole block for as long as it waits. Further copies come from the allocator. */
+    /** Limits the pool size, since even a tiny copy pins a whole block. Further copies use the allocator. */
     static final int MAX_BLOCKS = 16;
 
-    /** Blocks are released when none has been needed for this long. */
+    /** Blocks are released after the pool has been idle for this long. */
     private static final long IDLE_MILLIS = 5_000;
 
     private final ByteBufAllocator allocator;
@@ -31,7 +31,7 @@ final class CopyMemory {
         this.allocator = allocator;
     }
 
-    /** An empty buffer for {@code size} bytes, which the caller releases. */
+    /** Returns an empty buffer of {@code size} bytes, which the caller must release. */
     ByteBuf buffer(int size) {
         if (size > BLOCK_BYTES) {
             return allocator.directBuffer(size, size);
@@ -50,7 +50,7 @@ final class CopyMemory {
         return block.retainedSlice(start, size).clear();
     }
 
-    /** An empty block; null if all that there may be are in use. */
+    /** Returns an empty block, or null if the pool is exhausted. */
     private @Nullable ByteBuf unused() {
         for (ByteBuf block : blocks) {
             if (block.refCnt() == 1) {
@@ -65,7 +65,7 @@ final class CopyMemory {
         return fresh;
     }
 
-    /** Gives blocks back that nobody has needed for a while. */
+    /** Releases the blocks if the idle timeout has elapsed. */
     void tick(long now) {
         if (used || blocks.isEmpty()) {
             used = false;
@@ -82,7 +82,7 @@ final class CopyMemory {
         filling = null;
     }
 
-    /** Bytes of all blocks at present. */
+    /** Returns the total size of the allocated blocks in bytes. */
     long bytes() {
         return (long) blocks.size() * BLOCK_BYTES;
     }

@@ -11,32 +11,29 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which segment is flushed next: one whose data is old enough, or one that has much. If data is to stay in the log,
- * only those segments are due whose data is in the way there, and, when the log is nearly full, those with new data.
+ * Selects the next segment to flush, based on the age and size of its unflushed data. If data is configured to stay in
+ * the log, only segments that block log reclamation are due, plus segments with new data when the log is nearly full.
  *
- * <p>Data becomes old with time, and also with what has been appended to all segments since. The log is kept from the
- * oldest data on, so a few bytes in a quiet segment would keep gigabytes of a busy one. The more segments wait, the more of
- * the log may be kept for them, since each costs a write of its own.
+ * <p>Age is measured both in time and in bytes appended to all segments. The log is retained from the oldest unflushed
+ * data onward, so a few bytes in a quiet segment would otherwise retain gigabytes written by a busy one. The allowed
+ * log retention grows with the number of queued segments, since each needs a separate write.
  */
 final class FlushQueue {
-    /** The log is kept for waiting data up to this many times {@link TierOptions#flushBytes}. */
+    /** Base log retention for unflushed data, as a multiple of {@link TierOptions#flushBytes}. */
     private static final int KEPT_FLUSHES = 16;
 
-    /** Each time that this many more segments wait, another {@link TierOptions#flushBytes} of the log may be kept. */
+    /** Number of queued segments that extend the log retention by another {@link TierOptions#flushBytes}. */
     private static final int WAITING_FOR_FLUSH = 4;
 
     private final TierOptions options;
 
-    /** Waiting segments, the one with the oldest data first. */
+    /** Queued segments, oldest data first. */
     private final NavigableSet<Pipeline> aging = oldestFirst();
 
-    /** The same for segments that wait longer, see {@link Pipeline#late}. */
+    /** Queued segments whose flush is delayed, oldest data first. See {@link Pipeline#late}. */
     private final NavigableSet<Pipeline> late = oldestFirst();
 
-    /**
-     * Segments that are flushed before their time, because they have much data for instance. Some may have been flushed
-     * since.
-     */
+    /** Segments to flush early, for example because of their size. May contain stale entries. */
     private final Deque<Pipeline> early = new ArrayDeque<>();
 
     FlushQueue(TierOptions options) {
@@ -60,15 +57,15 @@ final class FlushQueue {
     }
 
     /**
-     * Whether the oldest data of a segment that is queued may stay in the log, whatever its age.
+     * Returns whether a queued segment's oldest data may stay in the log regardless of age.
      *
-     * @param reclaimBelow what the log asks for
+     * @param reclaimBelow the frame below which the log needs to reclaim space
      */
     boolean mayStay(Pipeline pipeline, long reclaimBelow) {
         return options.staysInLog() && pipeline.oldestFrame >= reclaimBelow;
     }
 
-    /** Looks whether a segment has enough by now to go before its time. */
+    /** Schedules an early flush if the segment has reached the size threshold. */
     void grown(Pipeline pipeline, long reclaimBelow) {
         boolean mayNewStay = options.staysInLog() && reclaimBelow == 0;
         long bytes = mayStay(pipeline, reclaimBelow) ? pipeline.newBytes() : pipeline.segment.logBytes();
@@ -77,7 +74,7 @@ final class FlushQueue {
         }
     }
 
-    /** Lets a segment go before its time, behind others that do. */
+    /** Adds a segment to the end of the early flush queue. */
     void goOn(Pipeline pipeline) {
         if (!pipeline.early) {
             pipeline.early = true;
@@ -86,10 +83,10 @@ final class FlushQueue {
     }
 
     /**
-     * Takes out the segment that is next; null if none is due.
+     * Removes and returns the next segment to flush, or returns null if none is due.
      *
-     * @param isPressed whether data is due whatever its age
-     * @param reclaimBelow data in frames below this one is due, too
+     * @param isPressed whether to flush data regardless of age
+     * @param reclaimBelow the frame below which all data is due
      */
     @Nullable
     Pipeline next(Moment now, boolean isPressed, long reclaimBelow) {
@@ -112,7 +109,7 @@ final class FlushQueue {
             NavigableSet<Pipeline> queue, Moment now, boolean isPressed, long reclaimBelow, long millis) {
         Pipeline oldest = first(queue);
         while (oldest != null && oldest.oldestFrame < oldest.findOldestFrame()) {
-            // Its oldest data was deleted.
+            // The segment's oldest data was truncated, so its queue position is stale.
             queue.remove(oldest);
             oldest.oldestFrame = oldest.findOldestFrame();
             queue.add(oldest);
@@ -133,7 +130,7 @@ final class FlushQueue {
         return options.flushBytes() * (KEPT_FLUSHES + (long) waiting / WAITING_FOR_FLUSH);
     }
 
-    /** Since when the oldest data waits here; {@code now} if none does. */
+    /** Returns the arrival time of the oldest queued data, or {@code now} if the queue is empty. */
     long oldest(long now) {
         Pipeline first = first(aging);
         Pipeline firstLate = first(late);

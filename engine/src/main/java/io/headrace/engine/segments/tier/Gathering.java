@@ -9,14 +9,14 @@ import java.util.Arrays;
 import java.util.function.IntFunction;
 
 /**
- * Joins pieces of memory into one buffer. Large pieces are referred to; small ones are copied, so that a few bytes that are
- * held for long do not keep whole frames in memory. Makes one buffer at a time.
+ * Combines buffer regions into one buffer. Large pieces are sliced; small pieces are copied, so that a few long-lived
+ * bytes do not pin whole frames. Builds one buffer at a time.
  */
 public final class Gathering {
-    /** Most pieces of one buffer; it bounds the time that gathering takes. */
+    /** Maximum number of pieces per buffer, which bounds the time spent gathering. */
     static final int MAX_PIECES = 4096;
 
-    /** Pieces of this average length and more are referred to, smaller ones copied. */
+    /** Minimum average piece length for slicing instead of copying. */
     private static final int SLICE_BYTES = 16 << 10;
 
     private final ByteBufAllocator allocator;
@@ -28,7 +28,11 @@ public final class Gathering {
     private int total;
     private boolean copies;
 
-    /** @param memory gives an empty buffer for a copy of the given size */
+    /**
+     * Creates a gatherer.
+     *
+     * @param memory allocates an empty buffer of the given size for a copy
+     */
     public Gathering(ByteBufAllocator allocator, IntFunction<ByteBuf> memory) {
         this.allocator = allocator;
         this.memory = memory;
@@ -48,17 +52,17 @@ public final class Gathering {
         return pieces >= MAX_PIECES;
     }
 
-    /** Bytes so far. */
+    /** Returns the number of bytes gathered so far. */
     int total() {
         return total;
     }
 
-    /** Makes the result a copy in any case. */
+    /** Forces the result to be a copy. */
     void copy() {
         copies = true;
     }
 
-    /** Whether the pieces are large enough on average to be referred to. */
+    /** Returns whether the pieces are large enough on average to be sliced. */
     boolean refers() {
         return total / pieces >= SLICE_BYTES;
     }
@@ -76,7 +80,7 @@ public final class Gathering {
         total += length;
     }
 
-    /** The pieces as one buffer. There must be at least one. */
+    /** Returns the pieces as one buffer. At least one piece must have been added. */
     public ByteBuf end() {
         try {
             if (copies || !refers()) {

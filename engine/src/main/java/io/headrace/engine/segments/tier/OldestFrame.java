@@ -7,24 +7,25 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Finds the oldest frame in which a segment has data. That need not be the frame of its first extent in the log: a merge puts
- * a transaction's data behind younger data. A sliding-window minimum, which looks at each extent once.
+ * Tracks the oldest frame that contains a segment's data. This is not always the frame of the first log extent, because
+ * a merge places a transaction's data after newer data. Implemented as a sliding-window minimum that visits each extent
+ * once.
  *
- * <p>While a flush has moved later data before earlier data, the answer may be too old, never too young.
+ * <p>After an out-of-order flush, the result may be too old, but never too new.
  */
 final class OldestFrame {
-    /** An extent that is in an older frame than the one before it. */
+    /** An extent whose frame is older than that of the preceding extent. */
     private record Descent(long offset, long frame) {}
 
-    /** Those behind which there is no older one: offsets and frames both ascend. Mostly there is none. */
+    /** Descents not followed by an older one, ascending by both offset and frame. Usually empty. */
     private final Deque<Descent> descents = new ArrayDeque<>(0);
 
-    /** The offset up to which extents have been looked at. */
+    /** The offset up to which extents have been scanned. */
     private long seenTo;
 
     private long lastFrame;
 
-    /** The frame; 0 if the segment has no data in the log. */
+    /** Returns the oldest frame, or 0 if the segment has no data in the log. */
     long of(Segment segment) {
         Extents extents = segment.extents();
         int first = extents == null ? 0 : extents.firstInLog();

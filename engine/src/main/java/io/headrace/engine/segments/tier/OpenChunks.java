@@ -19,11 +19,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes data of segments into chunks, and logs its new place as soon as the storage has it.
+ * Writes segment data to chunks and logs the new location once the storage has acknowledged the write.
  *
- * <p>A chunk has data of one segment, written by one owner. Either it stays open until it is large, idle, or one too many,
- * or it is created at once with all its data. After a failure the chunk is left as it is: only what has been logged of it
- * counts, and the data goes into another one.
+ * <p>A chunk holds data from one segment, written by one owner. It is either written in a single call, or kept open
+ * until it is full or idle or the open chunk limit is exceeded. After a failure the chunk is left unchanged: only its
+ * logged length is valid, and the data is written to a new chunk.
  */
 final class OpenChunks {
     /** A chunk that this owner writes to. */
@@ -31,10 +31,10 @@ final class OpenChunks {
         private final long number;
         private final ChunkWriter writer;
 
-        /** When it was last written to. */
+        /** Time of the last write. */
         private long used;
 
-        /** Whether it has been logged that there is data in it. */
+        /** Whether a flush to this chunk has been logged. */
         private boolean recorded;
 
         private OpenChunk(long number, ChunkWriter writer, long now) {
@@ -44,26 +44,26 @@ final class OpenChunks {
         }
     }
 
-    /** Is told, in a turn, how each call has ended. */
+    /** Receives the outcome of each storage call in a turn. */
     interface Caller {
         void opened(Pipeline pipeline, Turn<SegmentCommand, SegmentReply> turn);
 
         void written(Pipeline pipeline, Turn<SegmentCommand, SegmentReply> turn);
 
-        /** The call has failed, and none of its data counts. */
+        /** Called when a storage call fails. None of its data is considered flushed. */
         void failed(Pipeline pipeline, Turn<SegmentCommand, SegmentReply> turn);
     }
 
     /**
-     * Segments cannot choose smaller chunks than this: writing a file for every few events would be slower than the clients
-     * that append them.
+     * Minimum rollover size that a segment can request. Creating a file for every few events could not keep up with
+     * appends.
      */
     private static final int LEAST_BYTES = 1 << 20;
 
-    /** Thousands of chunks may become idle together. Writes wait behind no more than this many of their seals. */
+    /** Limits the seals that can delay writes when thousands of chunks become idle at the same time. */
     private static final int SEALED_AT_ONCE = 16;
 
-    /** For how many idle periods no chunk is kept open after the storage was full. */
+    /** Number of idle timeouts during which no chunk is kept open after the storage was full. */
     private static final int IDLE_PERIODS_AFTER_FULL = 10;
 
     private final SegmentsState state;
@@ -73,19 +73,19 @@ final class OpenChunks {
     private final Consumer<Segment> sealed;
     private final Caller caller;
 
-    /** Pipelines with an open chunk, the longest unused first. */
+    /** Pipelines with an open chunk, least recently used first. */
     private final Set<Pipeline> users = new LinkedHashSet<>();
 
-    /** Numbers of open chunks, and of those that are being sealed. */
+    /** Numbers of the chunks that are open or being sealed. */
     private final Set<Long> numbers = new HashSet<>();
 
-    /** Chunks for which the storage was asked to seal them, and has not answered. */
+    /** Number of seal calls in flight. */
     private int sealing;
 
-    /** Until when all chunks are written whole, in milliseconds since the Unix epoch. */
+    /** Time until which chunks are not kept open, in epoch milliseconds. */
     private long wholeChunksUntil = Long.MIN_VALUE;
 
-    /** @param sealed is told the segment each time that one of its chunks is sealed */
+    /** @param sealed called with the segment whenever one of its chunks is sealed */
     OpenChunks(
             SegmentsState state,
             TierLimits limits,
@@ -101,24 +101,24 @@ final class OpenChunks {
         this.caller = caller;
     }
 
-    /** Whether this owner may still write to a chunk. */
+    /** Returns whether this owner may still write to the chunk. */
     boolean contains(long chunk) {
         return numbers.contains(chunk);
     }
 
-    /** Whether one more would be one too many. */
+    /** Returns whether the open chunk limit has been reached. */
     boolean isCrowded() {
         return users.size() >= limits.openChunks();
     }
 
-    /** Whether some have to be sealed before another one may be opened. */
+    /** Returns whether the open chunk limit is exceeded, so that chunks must be sealed before another is opened. */
     boolean isOverfull() {
         return users.size() > limits.openChunks();
     }
 
     /**
-     * Whether the storage was full recently. An open chunk can reserve far more space than it holds (in HDFS a block per replica),
-     * so open chunks are then sealed, and new data is written as whole chunks.
+     * Returns whether the storage was recently full. An open chunk can reserve far more space than it uses (one block
+     * per replica in HDFS), so in this state open chunks are sealed and new data is written as complete chunks.
      */
     boolean isShortOfSpace(long now) {
         return now < wholeChunksUntil;
@@ -131,7 +131,7 @@ final class OpenChunks {
         caller.failed(pipeline, turn);
     }
 
-    /** Most bytes that the next write for a segment may add to its open chunk, or to a new one. */
+    /** Returns the number of bytes that the next write may add to the segment's open chunk, or to a new chunk. */
     long room(Pipeline pipeline) {
         long own = pipeline.segment.rolloverBytes();
         long wanted = own > 0 ? Math.max(own, Math.min(LEAST_BYTES, limits.rolloverBytes())) : limits.rolloverBytes();
@@ -139,7 +139,7 @@ final class OpenChunks {
         return Math.min(wanted, Extents.MAX_CHUNK_BYTES / 2) - length;
     }
 
-    /** Opens a chunk for a segment that has none. */
+    /** Opens a chunk for a segment that has no open chunk. */
     void open(Pipeline pipeline) {
         long number = access.nextNumber();
         access.create(
@@ -162,10 +162,10 @@ final class OpenChunks {
     }
 
     /**
-     * Writes data of a segment into its open chunk, or into a new chunk of its own if none is open.
+     * Writes data to the segment's open chunk, or to a new complete chunk if none is open.
      *
-     * @param from where the data begins in the segment
-     * @param data which the storage takes over and releases
+     * @param from the segment offset of the data
+     * @param data the bytes to write; ownership passes to the storage, which releases them
      */
     void write(Pipeline pipeline, long from, ByteBuf data) {
         if (pipeline.chunk == null) {
@@ -227,7 +227,7 @@ final class OpenChunks {
                 });
     }
 
-    /** Logs where bytes of a segment are now; false if it does not have them any more. */
+    /** Logs the new location of flushed bytes. Returns false if the segment no longer contains them. */
     private boolean record(
             Pipeline pipeline, long from, long to, long chunk, int offset, Turn<SegmentCommand, SegmentReply> turn) {
         Segment segment = pipeline.segment;
@@ -245,19 +245,22 @@ final class OpenChunks {
         return true;
     }
 
-    /** Whether a chunk may get more data. Not if its segment has dropped all that was in it: then it is deleted. */
+    /**
+     * Returns whether a chunk can accept more data. A chunk whose data has all been truncated is pending deletion and
+     * cannot.
+     */
     private boolean isUsable(OpenChunk chunk) {
         return !chunk.recorded || state.chunks().growing(chunk.number) != null;
     }
 
-    /** Has a chunk deleted that no record has named yet. */
+    /** Marks a chunk for deletion that has not been logged yet. */
     private void giveUp(long number, StorageException failure, Turn<SegmentCommand, SegmentReply> turn) {
         if (failure.kind() != StorageException.Kind.BAD_REQUEST) {
             new TierRecord.ChunkGivenUp(number, access.epoch()).logTo(turn);
         }
     }
 
-    /** Ends a segment's open chunk if it may not get any more data. */
+    /** Seals the segment's open chunk if it cannot accept more data. */
     void sealUnusable(Pipeline pipeline, Turn<SegmentCommand, SegmentReply> turn) {
         if (pipeline.chunk != null && !isUsable(pipeline.chunk)) {
             seal(pipeline, turn);
@@ -265,8 +268,9 @@ final class OpenChunks {
     }
 
     /**
-     * The pipeline whose chunk is the longest unused, if no write to it is in flight and it is idle, one too many, or space is
-     * short; else null. Also null while enough chunks are being sealed.
+     * Returns the pipeline with the least recently used chunk if that chunk is idle, the open chunk limit is exceeded,
+     * or space is low. Returns null otherwise, or if the chunk has a pending write or the seal concurrency limit is
+     * reached.
      */
     @Nullable
     Pipeline idle(long now) {
@@ -282,7 +286,7 @@ final class OpenChunks {
         return isWriting || isWanted ? null : eldest;
     }
 
-    /** Ends the chunk that a segment has open, if it has one. */
+    /** Seals the segment's open chunk, if any. */
     void seal(Pipeline pipeline, Turn<SegmentCommand, SegmentReply> turn) {
         OpenChunk chunk = pipeline.chunk;
         if (chunk == null) {
@@ -325,7 +329,7 @@ final class OpenChunks {
         }
     }
 
-    /** The partition is lost: closes all writers, and leaves the chunks as they are. */
+    /** Closes all writers without sealing their chunks. */
     void lost() {
         users.forEach(pipeline -> {
             if (pipeline.chunk != null) {

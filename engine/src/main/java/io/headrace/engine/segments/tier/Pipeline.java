@@ -7,85 +7,89 @@ import io.headrace.engine.segments.SegmentsState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far one segment's data is on its way to long-term storage. Exists while some of it is in the log only, or a chunk is
- * open.
+ * Tracks the progress of flushing one segment to long-term storage. Exists while the segment has unflushed data or an
+ * open chunk.
  */
 public final class Pipeline {
-    /** The present step, set by the class that takes the pipeline over. */
+    /** The current step, set by the component that takes ownership of the pipeline. */
     enum Step {
-        /** There is nothing to flush; its chunk is open for what will come. */
+        /** Nothing to flush; the chunk stays open for future appends. */
         RESTING,
-        /** Waits in {@link FlushQueue} for its turn. */
+        /** Waiting in {@link FlushQueue}. */
         QUEUED,
-        /** Waits in {@link ReadBack} for a frame that has left the memory. */
+        /** Waiting in {@link ReadBack} for an evicted frame. */
         READING,
-        /** Has a batch that is to be written. */
+        /** A batch is ready to be written. */
         READY,
-        /** The storage has been called, and has not answered. */
+        /** A storage call is in flight. */
         CALLING
     }
 
     /**
-     * A moment, by the clock and by how much had been appended.
+     * A point in time, measured by both the clock and the bytes appended.
      *
-     * @param millis since the Unix epoch
-     * @param bytes that had been appended by then, see {@link SegmentsState#appendedBytes}
+     * @param millis the time in epoch milliseconds
+     * @param bytes the value of {@link SegmentsState#appendedBytes} at that time
      */
     record Moment(long millis, long bytes) {}
 
     final Segment segment;
 
-    /** Whether it is flushed late, since the segment will probably be merged or deleted soon. */
+    /** Whether flushing is delayed because the segment is likely to be merged or deleted soon. */
     final boolean late;
 
     Step step = Step.RESTING;
 
-    /** The segment is gone. */
+    /** Whether the segment has been deleted or merged. */
     boolean ended;
 
-    /** Whether it is queued to be flushed before its time. */
+    /** Whether the pipeline is queued for an early flush. */
     boolean early;
 
-    /** Since when there is data to flush. */
+    /** Arrival time of the oldest unflushed data. */
     Moment since;
 
-    /** The oldest frame with data to flush; counts only in {@link Step#QUEUED}. */
+    /** The oldest frame with unflushed data. Valid only in {@link Step#QUEUED}. */
     long oldestFrame;
 
     private final OldestFrame oldest = new OldestFrame();
 
-    /** When the present flush began. Data that came later is younger. */
+    /** Start of the current flush, and a lower bound for the arrival time of later data. */
     Moment begun;
 
-    /** Length of the segment at that moment. */
+    /** Segment length at the start of the current flush. */
     long begunLength;
 
     /**
-     * Whether the present flush takes data that is in memory, though there is older data in the log: that has to be read back,
-     * and would keep the newer data waiting until it has left memory, too.
+     * Whether the current flush is out of order, writing in-memory data before older data that must be read back.
+     * Waiting for the older data would cause the newer data to be evicted as well.
      */
     boolean ahead;
 
-    /** Where the next flush of that kind begins in the segment. */
+    /** Segment offset at which the next out-of-order flush starts. */
     long aheadFrom;
 
-    /** Bytes that flushes of that kind have moved, less what others have moved since. */
+    /** Bytes flushed out of order, minus the bytes flushed in order since. */
     long lead;
 
-    /** The frame that it waits for; counts only in {@link Step#READING}. */
+    /** The frame being waited for. Valid only in {@link Step#READING}. */
     long awaited;
 
-    /** What has been gathered and not been written yet. */
+    /** Data gathered but not yet written. */
     @Nullable
     Batch batch;
 
-    /** Bytes that are being written. */
+    /** Size of the in-flight write in bytes. */
     long writing;
 
-    /** Its open chunk; null if its next data begins another one. */
+    /** The open chunk, or null if the next write starts a new one. */
     OpenChunks.@Nullable OpenChunk chunk;
 
-    /** @param since when the first data came */
+    /**
+     * Creates a pipeline for a segment.
+     *
+     * @param since the arrival time of the first unflushed data
+     */
     public Pipeline(Segment segment, Moment since) {
         this.segment = segment;
         this.late = segment.isTransient() || SegmentName.isTransactionSegment(segment.name());
@@ -93,12 +97,12 @@ public final class Pipeline {
         this.begun = since;
     }
 
-    /** What {@link #oldestFrame} would be now; 0 if there is nothing to flush. */
+    /** Computes the current value for {@link #oldestFrame}, or 0 if there is nothing to flush. */
     long findOldestFrame() {
         return oldest.of(segment);
     }
 
-    /** Bytes that are in the log only, without those before {@link #aheadFrom}. */
+    /** Returns the number of unflushed bytes at or after {@link #aheadFrom}. */
     long newBytes() {
         return Math.min(segment.logBytes(), segment.length() - aheadFrom);
     }

@@ -6,52 +6,55 @@ import io.headrace.engine.segments.tier.Pipeline.Moment;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives segments their pipelines, up to a limit: a segment that has one stays in memory. Other segments with data in the
- * log are overlooked for the time being. Their rows are marked, and a review of all marked rows finds them when there is
- * room again.
+ * Allocates flush pipelines up to a limit, since each pipeline pins its segment in memory. Other segments with
+ * unflushed data remain untracked. Their rows are marked, and a scan of the marked rows finds them once capacity is
+ * available.
  */
 final class Pipelines {
     private final int most;
 
     /**
-     * While segments are overlooked, others that are appended to get pipelines only up to this number. The rest is kept for
-     * the overlooked ones.
+     * Pipeline limit for segments receiving appends while untracked segments exist. The remainder is reserved for the
+     * untracked segments.
      */
     private final int shared;
 
     private int count;
 
-    /** Whether there may be segments with data in the log and no pipeline. At first there may be, left by former owners. */
+    /**
+     * Whether segments may have unflushed data but no pipeline. Initially true, since previous owners may have left
+     * some.
+     */
     private boolean overlooked = true;
 
     private boolean reviewing;
 
-    /** @param idleSegments how many segments that nobody uses may stay in memory */
+    /** @param idleSegments the number of idle segments that may stay in memory */
     Pipelines(TierLimits limits, int idleSegments) {
         this.most = Math.max(limits.inFlight() + limits.openChunks(), idleSegments / 2);
         this.shared = Math.max(limits.openChunks(), most / 2);
     }
 
-    /** Most pipelines at a time. */
+    /** Returns the maximum number of pipelines. */
     int most() {
         return most;
     }
 
-    /** Whether no segment can get one now. */
+    /** Returns whether the pipeline limit has been reached. */
     boolean isFull() {
         return count >= most;
     }
 
-    /** Whether some segments have none, and would not get one if they were looked for. */
+    /** Returns whether there are untracked segments and too little free capacity to scan for them. */
     boolean areShort() {
         return overlooked && count > shared;
     }
 
     /**
-     * Gives a segment a pipeline if there may be one more. Otherwise the segment is overlooked, and null is returned.
+     * Creates a pipeline for a segment. If the limit is reached, leaves the segment untracked and returns null.
      *
-     * @param isAppended whether it has just been appended to: then it must not take the room of overlooked segments, to
-     *     which nobody may append any more
+     * @param isAppended whether an append triggered the call; if so, the segment must not use the capacity reserved for
+     *     untracked segments, which may never receive another append
      */
     @Nullable
     Pipeline begin(Segment segment, boolean isAppended, Moment now) {
@@ -65,7 +68,7 @@ final class Pipelines {
         return pipeline;
     }
 
-    /** Takes it from its segment, if it has not been taken before. */
+    /** Detaches a pipeline from its segment. Idempotent. */
     void end(Pipeline pipeline) {
         if (pipeline.segment.pipeline() == pipeline) {
             pipeline.segment.pipeline(null);
@@ -74,8 +77,8 @@ final class Pipelines {
     }
 
     /**
-     * Begins a review if it is time to look for overlooked segments. If this returns true, all of them must be given to
-     * {@link StorageWriter#found}, and {@link #endReview} must follow.
+     * Starts a scan for untracked segments if one is due. If this returns true, the caller must pass each of them to
+     * {@link StorageWriter#found} and then call {@link #endReview}.
      */
     boolean beginReview() {
         if (reviewing || !overlooked || count > shared) {
@@ -86,7 +89,7 @@ final class Pipelines {
         return true;
     }
 
-    /** @param isComplete whether the review has found all segments that were overlooked when it began */
+    /** @param isComplete whether the scan found all segments that were untracked when it started */
     void endReview(boolean isComplete) {
         reviewing = false;
         overlooked |= !isComplete;

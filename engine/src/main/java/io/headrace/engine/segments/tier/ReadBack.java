@@ -14,33 +14,33 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Reads frames back for segments whose data is to be flushed and has left memory. Each segment waits for the frame that it
- * needs next. Frames are read in order, so each is read once for all segments that have data in it, however little.
+ * Reloads evicted frames from the log for flushing. Each segment waits for the next frame it needs. Frames are read in
+ * order, so each frame is read once for all segments with data in it.
  */
 final class ReadBack {
-    /** A write waits for more data to be read back until it has this much. */
+    /** Batch size to accumulate from reloaded frames before writing. */
     static final int WANTED_BYTES = 4 << 20;
 
-    /** Bytes that are read at once for that, in whole frames. */
+    /** Number of bytes prefetched at a time, in whole frames. */
     private static final int PREFETCHED_BYTES = WANTED_BYTES + Frame.MAX_BYTES;
 
-    /** A frame that could not be read is tried again after this time. */
+    /** Delay before retrying an unreadable frame. */
     private static final long REST_MILLIS = 10_000;
 
-    /** By the frame that each waits for. */
+    /** Waiting pipelines by frame. */
     private final TreeMap<Long, List<Pipeline>> waiting = new TreeMap<>();
 
     private boolean reading;
 
-    /** A frame that could not be read, until {@link #takeUnreadable} takes it; 0 if there is none. */
+    /** The frame whose read failed, or 0 if none. Cleared by {@link #takeUnreadable}. */
     private long unreadable;
 
-    /** During the pause only frames behind this one are read, so that an unreadable frame does not hold them up. */
+    /** The frame in backoff. Only later frames are read during the backoff, so that it does not block them. */
     private long resting;
 
     private final Backoff backoff = new Backoff(REST_MILLIS, REST_MILLIS);
 
-    /** Pipelines that wait for the oldest frame. */
+    /** Returns the pipelines waiting for the oldest frame. */
     List<Pipeline> first() {
         return waiting.isEmpty() ? List.of() : waiting.firstEntry().getValue();
     }
@@ -58,7 +58,7 @@ final class ReadBack {
         });
     }
 
-    /** Takes out the pipelines that have something to write already. */
+    /** Removes and returns the pipelines that already have a partial batch. */
     List<Pipeline> takeGathered() {
         List<Pipeline> gathered = new ArrayList<>();
         waiting.values().removeIf(pipelines -> {
@@ -68,13 +68,13 @@ final class ReadBack {
         return gathered;
     }
 
-    /** Gives up all that wait. */
+    /** Removes all waiting pipelines, passing each to the given action. */
     void clear(Consumer<Pipeline> each) {
         waiting.values().forEach(pipelines -> pipelines.forEach(each));
         waiting.clear();
     }
 
-    /** Has the first frame read that somebody waits for, unless that is under way. */
+    /** Starts loading the oldest requested frame, unless a read is in flight. */
     void readNext(Turn<SegmentCommand, SegmentReply> turn) {
         Long next = waiting.higherKey(backoff.isResting(turn.now()) ? resting : 0);
         if (!reading && next != null) {
@@ -87,7 +87,8 @@ final class ReadBack {
     }
 
     /**
-     * Takes the frame that could not be read; 0 if there is none. The segments that wait for it may not need it any more.
+     * Returns and clears the frame whose read failed, or 0 if there is none. The waiting segments may no longer need
+     * it.
      */
     long takeUnreadable(long now) {
         long taken = unreadable;
@@ -99,14 +100,14 @@ final class ReadBack {
         return taken;
     }
 
-    /** Has a frame read that will be needed soon, unless segments are waiting: their reads fetch what follows, too. */
+    /** Prefetches a frame unless segments are waiting, since their reads already prefetch subsequent frames. */
     void readAhead(long frame, Turn<SegmentCommand, SegmentReply> turn) {
         if (waiting.isEmpty()) {
             turn.prefetch(frame, PREFETCHED_BYTES);
         }
     }
 
-    /** The reading of a frame has ended: returns the pipelines that waited for it. */
+    /** Completes a frame read and returns the pipelines that were waiting for it. */
     List<Pipeline> loaded(long frame) {
         reading = false;
         List<Pipeline> woken = waiting.remove(frame);

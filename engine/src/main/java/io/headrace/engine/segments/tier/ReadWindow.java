@@ -7,8 +7,8 @@ import io.headrace.tiering.StorageException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a chunk that is read to obtain one wanted byte. If the read meets damage, the window shrinks until it either avoids
- * the damage or shows that the wanted byte itself is damaged.
+ * The chunk range that is read to obtain a target byte. If the read hits a damaged range, the window shrinks until it
+ * either excludes that range or shows that the target byte is inside it.
  */
 final class ReadWindow {
     private final Chunk chunk;
@@ -16,7 +16,7 @@ final class ReadWindow {
     private int from;
     private int to;
 
-    /** Recorded length of the chunk when the read began. A failure says nothing about data that was appended later. */
+    /** Logged chunk length when the read started. A failure does not apply to data appended later. */
     private final int length;
 
     private boolean suspected;
@@ -37,12 +37,12 @@ final class ReadWindow {
         return to;
     }
 
-    /** Ends the window at an offset, unless it ends earlier. */
+    /** Caps the end of the window at the given offset. */
     void limit(int end) {
         to = Math.min(to, end);
     }
 
-    /** Shrinks the window after a failure that reported damage. Returns false if the damage includes the wanted byte. */
+    /** Shrinks the window to exclude a reported damaged range. Returns false if that range includes the target byte. */
     boolean shrink(StorageException failure) {
         int size = to - from;
         if (failure.damagedFrom() > wanted) {
@@ -55,7 +55,10 @@ final class ReadWindow {
         return to - from < size;
     }
 
-    /** Returns the damage if the wanted byte has failed before; else null, since bytes can also be corrupted in transit. */
+    /**
+     * Returns the damaged range on a repeated failure. Returns null on the first, since data can also be corrupted in
+     * transit.
+     */
     @Nullable
     ChunkDamage confirm(StorageException failure, String name) {
         if (!suspected) {

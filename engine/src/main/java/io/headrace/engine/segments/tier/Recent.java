@@ -12,8 +12,8 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Remembers where data stood in the log that this owner has moved to chunks, as long as those frames are in memory: a
- * reader that is a little behind is served from there. Volatile, and does not keep frames in memory.
+ * Caches the log locations of recently flushed data while its frames are still in memory, so that slightly lagging
+ * readers are served from those frames. The cache is volatile and does not pin frames.
  */
 public final class Recent {
     private static final int CHECKED_AT_A_TIME = 16;
@@ -25,7 +25,7 @@ public final class Recent {
         public void inChunk(long chunk) {}
     };
 
-    /** Extents of one segment, without gaps. */
+    /** Contiguous extents of one segment. */
     public static final class Of {
         final Extents extents = new Extents();
         private long end;
@@ -34,12 +34,16 @@ public final class Recent {
     private final Set<Segment> segments = new LinkedHashSet<>();
     private final int capacity;
 
-    /** @param capacity most segments to remember, since they stay in memory for it */
+    /**
+     * Creates an empty cache.
+     *
+     * @param capacity the maximum number of segments to track, since each is pinned in memory
+     */
     public Recent(int capacity) {
         this.capacity = capacity;
     }
 
-    /** Remembers extents of a segment that are about to be replaced. */
+    /** Caches log extents that are about to be replaced by a piece in a chunk. */
     public void add(Segment segment, Extents extents, long from, long to, Turn<SegmentCommand, SegmentReply> turn) {
         Of recent = segment.recent();
         if (recent == null || recent.end != from) {
@@ -56,9 +60,9 @@ public final class Recent {
     }
 
     /**
-     * Adds bytes of a segment, if they are in memory, to what is gathered.
+     * Gathers recently flushed bytes of a segment.
      *
-     * @return how many; 0 if they are not
+     * @return the number of bytes gathered, or 0 if they are not in memory
      */
     public static int gather(
             Segment segment, long offset, int length, Gathering into, Turn<SegmentCommand, SegmentReply> turn) {
@@ -90,7 +94,7 @@ public final class Recent {
         segments.remove(segment);
     }
 
-    /** Checks some segments, and forgets those whose frames have all left memory. */
+    /** Checks a few segments and removes those whose frames have all been evicted. */
     void tick(Turn<SegmentCommand, SegmentReply> turn) {
         for (int left = Math.min(CHECKED_AT_A_TIME, segments.size()); left > 0; left--) {
             Iterator<Segment> first = segments.iterator();
@@ -108,10 +112,10 @@ public final class Recent {
         }
     }
 
-    /** Forgets what is not in memory any more, from the front. */
+    /** Drops leading extents whose frames have been evicted. */
     private static void forget(Of recent, Turn<SegmentCommand, SegmentReply> turn) {
         Extents extents = recent.extents;
-        // The first frames may have been read back, and still be in memory when all that came behind them are gone.
+        // The first frames may have been reloaded, and can still be in memory after all later frames were evicted.
         for (int middle = extents.count() / 2; middle > 0 && turn.frame(extents.frame(middle)) == null; ) {
             extents.dropBelow(extents.offset(middle), recent.end, NOBODY);
             middle = extents.count() / 2;

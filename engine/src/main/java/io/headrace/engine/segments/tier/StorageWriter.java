@@ -21,18 +21,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves committed data of segments from the log into chunks, the oldest first, some segments at a time. Each flush gathers
- * extents that follow each other, reads back frames that have left memory, and has {@link OpenChunks} write all at once.
+ * Flushes committed segment data from the log to chunks, oldest first and several segments at a time. Each flush
+ * gathers consecutive extents, reloads evicted frames, and passes the data to {@link OpenChunks} as a single write.
  *
- * <p>If the storage lets chunks be read before they are sealed, one stays open for each segment. When the limit of open
- * chunks is reached, a little data makes a whole chunk. That saves one sync compared to opening another chunk for it, which
- * would be sealed to make room for the next.
+ * <p>If the storage supports reading unsealed chunks, each segment keeps one chunk open. At the open chunk limit, small
+ * flushes are written as complete chunks instead. This saves one sync compared to opening a chunk that would soon be
+ * sealed to stay within the limit.
  */
 final class StorageWriter implements OpenChunks.Caller {
-    /** A segment with less data than this gets no open chunk while the limit of open chunks is reached. */
+    /** At the open chunk limit, a segment needs more unflushed data than this to open a chunk. */
     private static final int MIN_OPEN_CHUNK_BYTES = 1 << 20;
 
-    /** Flushes that are begun in one turn at most. */
+    /** Maximum number of flushes started per turn. */
     private static final int FLUSHES_PER_TURN = 64;
 
     private final SegmentsState state;
@@ -49,24 +49,24 @@ final class StorageWriter implements OpenChunks.Caller {
     /** Pipelines with data to flush. */
     private final FlushQueue queue;
 
-    /** Pipelines with data that has to be read back. */
+    /** Pipelines waiting for frames to be reloaded. */
     private final ReadBack readBack = new ReadBack();
 
-    /** Pipelines with a batch that is to be written. */
+    /** Pipelines with a batch ready to write. */
     private final Set<Pipeline> ready = new LinkedHashSet<>();
 
-    /** Pipelines that were due in this turn, but the log has not committed their data yet. */
+    /** Pipelines that were due in this turn but whose data is not committed yet. */
     private final List<Pipeline> uncommitted = new ArrayList<>();
 
-    /** Bytes of all batches that are not being written yet. */
+    /** Total size of the batches waiting to be written, in bytes. */
     private long gathered;
 
-    /** Pipelines for which the storage has been called. */
+    /** Number of pipelines with a storage call in flight. */
     private int inFlight;
 
     private long bytesInFlight;
 
-    /** @param sealed is told the segment each time that one of its chunks is sealed */
+    /** @param sealed called with the segment whenever one of its chunks is sealed */
     StorageWriter(
             SegmentsState state,
             TierOptions options,
@@ -87,12 +87,12 @@ final class StorageWriter implements OpenChunks.Caller {
         this.queue = new FlushQueue(options);
     }
 
-    /** Data has been appended to a segment. */
+    /** Schedules a flush after an append. */
     void appended(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
         lookAfter(segment, true, turn);
     }
 
-    /** Another segment has been merged into one, which may have older data now. */
+    /** Requeues a merge target, which may now contain older data. */
     void merged(Segment target, Turn<SegmentCommand, SegmentReply> turn) {
         Pipeline pipeline = target.pipeline();
         if (pipeline != null && pipeline.step == Step.QUEUED) {
@@ -102,7 +102,7 @@ final class StorageWriter implements OpenChunks.Caller {
         appended(target, turn);
     }
 
-    /** A review has found a segment that has data in the log. */
+    /** Schedules a flush for a segment with unflushed data that was found by a scan. */
     void found(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
         lookAfter(segment, false, turn);
     }
@@ -126,7 +126,7 @@ final class StorageWriter implements OpenChunks.Caller {
         return new Moment(now, state.appendedBytes());
     }
 
-    /** A segment is gone: deleted, or merged into another. */
+    /** Cancels flushing for a deleted or merged segment. */
     void ended(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
         Pipeline pipeline = segment.pipeline();
         if (pipeline == null) {
@@ -140,7 +140,7 @@ final class StorageWriter implements OpenChunks.Caller {
             case READING -> readBack.remove(pipeline);
             case READY -> ready.remove(pipeline);
             case CALLING -> {
-                // Goes on when the storage has answered.
+                // Cleanup continues when the storage call completes.
                 return;
             }
         }
@@ -148,17 +148,17 @@ final class StorageWriter implements OpenChunks.Caller {
         chunks.seal(pipeline, turn);
     }
 
-    /** Whether this owner may still write to a chunk. */
+    /** Returns whether this owner may still write to the chunk. */
     boolean isOpen(long chunk) {
         return chunks.contains(chunk);
     }
 
-    /** Whether the last answers of the storage were failures. */
+    /** Returns whether the most recent storage calls failed. */
     boolean isFailing() {
         return backoff.isFailing();
     }
 
-    /** Since when the oldest data waits, in milliseconds since the Unix epoch; {@code now} if none does. */
+    /** Returns the arrival time of the oldest unflushed data in epoch milliseconds, or {@code now} if there is none. */
     long oldest(long now) {
         long oldest = queue.oldest(now);
         for (Collection<Pipeline> begun : List.of(ready, readBack.first())) {
@@ -187,8 +187,8 @@ final class StorageWriter implements OpenChunks.Caller {
     }
 
     /**
-     * A frame that was asked for is in memory, or cannot be read. Segments that still need an unreadable frame wait for it
-     * again.
+     * Resumes flushes after a frame read has succeeded or failed. Segments that still need an unreadable frame wait for
+     * it again.
      */
     void loaded(long frame, Turn<SegmentCommand, SegmentReply> turn) {
         for (Pipeline pipeline : readBack.loaded(frame)) {
@@ -205,14 +205,14 @@ final class StorageWriter implements OpenChunks.Caller {
         chunks.lost();
     }
 
-    /** Begins flushes and writes, as many as may be under way at a time. */
+    /** Starts flushes and writes up to the concurrency limits. */
     private void start(Turn<SegmentCommand, SegmentReply> turn) {
         int limit = backoff.isFailing() ? 1 : limits.inFlight();
         int begun = 0;
         Moment now = moment(turn.now());
         while (inFlight < limit && bytesInFlight < limits.bytesInFlight() && !backoff.isResting(turn.now())) {
             if (ready.isEmpty() && !hasRoom()) {
-                // More could be read back for these, but there is no memory for it.
+                // No memory is left to extend these batches, so write them as they are.
                 readBack.takeGathered().forEach(this::ready);
             }
             Iterator<Pipeline> first = ready.iterator();
@@ -244,21 +244,22 @@ final class StorageWriter implements OpenChunks.Caller {
     }
 
     /**
-     * Whether so much data waits that it is flushed whatever its age, or so many segments that others with older data may be
-     * overlooked.
+     * Returns whether to flush regardless of age, because the backlog is large or because segments with older data may
+     * be waiting for a pipeline.
      */
     private boolean isPressed() {
         long waiting = options.staysInLog() ? state.countedPieces() : state.countedLogBytes();
         return waiting >= options.pressureBytes() || pipelines.areShort();
     }
 
-    /** Whether more may be gathered. */
+    /** Returns whether the memory limit allows gathering more data. */
     private boolean hasRoom() {
         return gathered + bytesInFlight < limits.bytesInFlight();
     }
 
     /**
-     * Flushes new data that is in memory, and leaves the older data in the log: it may be deleted before anybody needs its room.
+     * Flushes only new, in-memory data. Older data stays in the log, since it may be deleted before its space is
+     * needed.
      */
     private void flushNew(Pipeline pipeline, Turn<SegmentCommand, SegmentReply> turn) {
         Extents extents = pipeline.segment.extents();
@@ -273,16 +274,16 @@ final class StorageWriter implements OpenChunks.Caller {
         }
     }
 
-    /** Whether the oldest data of a segment would have to be read back. */
+    /** Returns whether the segment's oldest unflushed data has been evicted from memory. */
     private static boolean isOldestMissing(Pipeline pipeline, Turn<SegmentCommand, SegmentReply> turn) {
         Extents extents = pipeline.segment.extents();
         return extents != null && missing(extents, extents.firstInLog(), turn) > 0;
     }
 
     /**
-     * Whether the next flush of a segment takes what is in memory, because older data would have to be read back. The two kinds
-     * of flushes take turns, so that both get on: else all data would have left memory before it moves, for as long as much is
-     * appended.
+     * Returns whether the next flush should write in-memory data before older, evicted data. The two kinds of flush
+     * alternate so that both make progress. Otherwise, under sustained load, all data would be evicted before it is
+     * flushed.
      */
     private boolean goesAhead(Pipeline pipeline, Turn<SegmentCommand, SegmentReply> turn) {
         Segment segment = pipeline.segment;
@@ -298,16 +299,14 @@ final class StorageWriter implements OpenChunks.Caller {
         return pipeline.lead <= 0 && segment.length() - pipeline.aheadFrom >= options.flushBytes();
     }
 
-    /** Index of the extent at which a flush begins that goes ahead. */
+    /** Returns the index of the extent at which an out-of-order flush starts. */
     private static int newer(Pipeline pipeline, Extents extents) {
         return pipeline.aheadFrom >= pipeline.segment.length()
                 ? extents.count()
                 : extents.firstInLog(extents.indexOf(pipeline.aheadFrom));
     }
 
-    /**
-     * Gathers the next extents of a segment. If a chunk has to be opened or a frame read back first, begins that instead.
-     */
+    /** Gathers a segment's next extents, or starts opening a chunk or reloading a frame if that is required first. */
     private void flush(Pipeline pipeline, Turn<SegmentCommand, SegmentReply> turn) {
         Segment segment = pipeline.segment;
         Extents extents = segment.extents();
@@ -340,7 +339,7 @@ final class StorageWriter implements OpenChunks.Caller {
             readBack.add(pipeline, missing);
         } else if (batch.size() > 0) {
             if (missing > 0 && inFlight == 0) {
-                // What comes next is read while this is written.
+                // Overlap the next read with this write.
                 readBack.readAhead(missing, turn);
             }
             ready(pipeline);
@@ -350,7 +349,7 @@ final class StorageWriter implements OpenChunks.Caller {
         }
     }
 
-    /** Whether the next data of a segment goes into a chunk that stays open, not into one that is made at once. */
+    /** Returns whether to open a chunk for the segment's next flush instead of writing a complete chunk. */
     private boolean isToBeOpened(Segment segment, long now) {
         return access.readableBeforeSeal()
                 && !chunks.isShortOfSpace(now)
@@ -358,7 +357,7 @@ final class StorageWriter implements OpenChunks.Caller {
                 && !(chunks.isCrowded() && segment.logBytes() <= MIN_OPEN_CHUNK_BYTES);
     }
 
-    /** The batch gathered so far if its data is still wanted, or a new one. */
+    /** Returns the pending batch if its data is still needed, or a new batch otherwise. */
     private Batch batch(Pipeline pipeline, long from) {
         Batch batch = take(pipeline);
         if (batch != null && from < batch.to()) {
@@ -386,7 +385,7 @@ final class StorageWriter implements OpenChunks.Caller {
         }
     }
 
-    /** The frame that has to be read back for an extent; 0 if it is in memory, or if the extent is not to be flushed now. */
+    /** Returns the frame to reload for an extent, or 0 if it is in memory or the extent cannot be flushed now. */
     private static long missing(Extents extents, int index, Turn<SegmentCommand, SegmentReply> turn) {
         if (index == extents.count() || extents.isInChunk(index)) {
             return 0;
@@ -403,7 +402,7 @@ final class StorageWriter implements OpenChunks.Caller {
     private void write(Pipeline pipeline) {
         Batch batch = take(pipeline);
         if (batch == null) {
-            throw new IllegalStateException("nothing was gathered for " + pipeline.segment.name());
+            throw new IllegalStateException("no batch to write for segment " + pipeline.segment.name());
         }
         pipeline.writing = batch.size();
         if (pipeline.ahead) {
@@ -461,7 +460,7 @@ final class StorageWriter implements OpenChunks.Caller {
         start(turn);
     }
 
-    /** Whether the flush has left data in the log that was there when it began. */
+    /** Returns whether data appended before the flush started is still unflushed. */
     private static boolean isOldLeft(Pipeline pipeline) {
         Extents extents = pipeline.segment.extents();
         int first = extents == null ? 0 : extents.firstInLog();
@@ -477,7 +476,7 @@ final class StorageWriter implements OpenChunks.Caller {
         }
     }
 
-    /** There is nothing to flush. */
+    /** Marks a pipeline as idle, and releases it unless it has an open chunk. */
     private void rest(Pipeline pipeline) {
         pipeline.step = Step.RESTING;
         if (pipeline.chunk == null) {

@@ -9,14 +9,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@code segments} partition needs to use long-term storage.
+ * The dependencies that a {@code segments} partition needs to use long-term storage.
  *
- * @param partition name of the partition: chunks are in a directory that is called after it
- * @param storage shared with other partitions; null to leave data in the log, which is an error if some has left it already
- * @param loop the partition's own: answers of the storage come back there
- * @param self submits a command to this very partition, in a turn of its own and without a reply
- * @param blocks memory for what is read from chunks, shared with other partitions
- * @param status receives the present status several times a second, on the loop
+ * @param partition the partition name, used to name the chunk directory
+ * @param storage the storage shared by all partitions, or null to keep data in the log; null is an error if data has
+ *     already been flushed
+ * @param loop the partition's event loop, on which storage responses are delivered
+ * @param self submits a command to this partition, in a separate turn and without a reply
+ * @param blocks the block cache budget shared by all partitions
+ * @param status receives the current status on the event loop several times per second
  */
 public record Tier(
         String partition,
@@ -27,7 +28,7 @@ public record Tier(
         MemoryBudget blocks,
         Consumer<TierStatus> status) {
 
-    /** A budget of memory for what partitions read from chunks. Each of them can at least read ahead for one reader. */
+    /** Creates a block cache budget that guarantees each partition enough memory for one reader's read-ahead. */
     public static MemoryBudget blocks(long bytes, int partitions) {
         return new MemoryBudget(BlockCache.OWN_BLOCKS, bytes / BlockCache.BLOCK_BYTES, partitions);
     }

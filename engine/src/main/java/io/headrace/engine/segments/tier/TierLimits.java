@@ -4,16 +4,16 @@ package io.headrace.engine.segments.tier;
 import io.headrace.engine.segments.Extents;
 
 /**
- * Limits of a partition's concurrent work with long-term storage.
+ * Size and concurrency limits for a partition's use of long-term storage.
  *
- * @param batchBytes the most that is written at once, unless an extent is larger
- * @param bytesInFlight of all segments together: no flush begins beyond that
- * @param rolloverBytes size at which a chunk ends, unless its segment chooses another one of at least 1 MiB; at most
+ * @param batchBytes the maximum size of one write, unless a single extent is larger
+ * @param bytesInFlight the total in-flight bytes above which no flush is started
+ * @param rolloverBytes the chunk size, unless a segment requests its own (minimum 1 MiB); at most
  *     {@link Extents#MAX_CHUNK_BYTES}
- * @param inFlight segments that are flushed at the same time, at least 1
- * @param openChunks chunks that are open for writing at the same time, at least 1
- * @param idleMillis a chunk that was not written to for this long is sealed
- * @param joinedChunks this many small chunks of a segment, one after the other, are joined into one; at least 2
+ * @param inFlight the maximum number of concurrent flushes, at least 1
+ * @param openChunks the maximum number of chunks open for writing, at least 1
+ * @param idleMillis the time without writes after which a chunk is sealed
+ * @param joinedChunks the number of consecutive small chunks that triggers a join, at least 2
  */
 public record TierLimits(
         int batchBytes,
@@ -30,23 +30,26 @@ public record TierLimits(
 
     public TierLimits {
         if (batchBytes < 1 || bytesInFlight < 1 || idleMillis < 0) {
-            throw new IllegalArgumentException("sizes must be at least 1, times at least 0");
+            throw new IllegalArgumentException(
+                    "batchBytes and bytesInFlight must be positive and idleMillis non-negative, got " + batchBytes
+                            + ", " + bytesInFlight + " and " + idleMillis);
         }
         if (joinedChunks < 2) {
-            throw new IllegalArgumentException("at least two chunks make a join");
+            throw new IllegalArgumentException("minChunksPerJoin must be at least 2, got " + joinedChunks);
         }
         if (rolloverBytes < 1 || rolloverBytes > Extents.MAX_CHUNK_BYTES || inFlight < 1 || openChunks < 1) {
-            throw new IllegalArgumentException("chunks must have 1 to " + Extents.MAX_CHUNK_BYTES
-                    + " bytes, and at least one must be allowed to be open and in flight");
+            throw new IllegalArgumentException("rolloverBytes must be between 1 and " + Extents.MAX_CHUNK_BYTES
+                    + ", and inFlight and openChunks must be positive, got " + rolloverBytes + ", " + inFlight + " and "
+                    + openChunks);
         }
     }
 
-    /** The same limits with another number of open chunks. */
+    /** Returns a copy with the given open chunk limit. */
     public TierLimits withOpenChunks(int openChunks) {
         return new TierLimits(batchBytes, bytesInFlight, rolloverBytes, inFlight, openChunks, idleMillis, joinedChunks);
     }
 
-    /** Chunks that are joined at once, at most. */
+    /** Returns the maximum number of source chunks in one join. */
     int joinedChunksAtMost() {
         return JOINED_AT_ONCE * joinedChunks;
     }

@@ -4,30 +4,35 @@ package io.headrace.engine.segments.tier;
 import io.headrace.engine.partition.Turn;
 
 /**
- * When a partition moves its data to long-term storage.
+ * Controls when a partition flushes data to long-term storage.
  *
- * @param staysInLog whether data stays in the log until that needs room ({@link Turn#reclaimBelow}), since both are on the same
- *     disk: much of it is deleted before. Its age does not count then, and its size only when the log is nearly full
- * @param flushBytes a segment is flushed when this much of its data is in the log only
- * @param flushMillis or when its oldest data has been there for this long; sooner if much has been appended to others since
- * @param pressureBytes when this much is in the log only, it is flushed whatever its age; each piece counts 256 bytes more
+ * @param staysInLog whether data stays in the log until the space is needed ({@link Turn#reclaimBelow}). Used when the
+ *     log and the storage share a disk, since much data is deleted before then. In this mode, age is ignored and size
+ *     applies only when the log is nearly full
+ * @param flushBytes the unflushed size at which a segment is flushed
+ * @param flushMillis the data age at which a segment is flushed; heavy appends to other segments trigger the flush
+ *     sooner
+ * @param pressureBytes the total unflushed size, including 256 bytes per piece, at which data is flushed regardless of
+ *     age
  */
 public record TierOptions(boolean staysInLog, int flushBytes, long flushMillis, long pressureBytes, TierLimits limits) {
-    /** Segments of transactions and transient ones wait this many times longer, since most are merged or deleted before. */
+    /** Flush delay multiplier for transaction and transient segments, most of which are merged or deleted first. */
     private static final int LATE_FACTOR = 12;
 
-    /** For a storage elsewhere, to which data moves soon. */
+    /** Creates options that flush promptly, for storage that does not share a disk with the log. */
     public TierOptions(int flushBytes, long flushMillis, long pressureBytes, TierLimits limits) {
         this(false, flushBytes, flushMillis, pressureBytes, limits);
     }
 
     public TierOptions {
         if (flushBytes < 1 || flushMillis < 0 || pressureBytes < 0) {
-            throw new IllegalArgumentException("bytes to flush must be at least 1, times and pressure at least 0");
+            throw new IllegalArgumentException(
+                    "flushBytes must be positive and flushMillis and pressureBytes non-negative, got " + flushBytes
+                            + ", " + flushMillis + " and " + pressureBytes);
         }
     }
 
-    /** {@code flushMillis} for segments of transactions and transient ones. How much data they have does not matter. */
+    /** Returns the flush delay for transaction and transient segments, which applies regardless of their size. */
     long lateMillis() {
         return LATE_FACTOR * flushMillis;
     }

@@ -5,15 +5,15 @@ import io.headrace.engine.segments.DamagedRange;
 import java.util.List;
 
 /**
- * State of a partition's work with long-term storage.
+ * The tiering status of a partition.
  *
- * @param logBytes of data that is in the log only
- * @param countedBytes the same with 256 bytes more for each piece, so that a bound on it also bounds the pieces
- * @param waitingMillis age of the oldest data that waits to be moved, as far as this owner knows
- * @param chunks that the partition has, those to be deleted included
- * @param hits reads of chunks that this owner could answer from memory
- * @param misses reads of chunks that had to wait for the storage
- * @param problem what keeps data from being moved, for people; empty if nothing does
+ * @param logBytes the number of unflushed bytes
+ * @param countedBytes the unflushed bytes plus 256 per piece, so that a limit on this value also bounds the piece count
+ * @param waitingMillis the age of the oldest unflushed data tracked by this owner
+ * @param chunks the number of chunks, including those pending deletion
+ * @param hits the number of chunk reads that this owner served from the cache
+ * @param misses the number of chunk reads that waited for the storage
+ * @param problem a human-readable reason why data cannot be flushed, or an empty string
  * @param damage the known damaged ranges, including skipped ones
  */
 public record TierStatus(
@@ -27,17 +27,19 @@ public record TierStatus(
         String problem,
         List<DamagedRange> damage) {
 
-    /** The present state. */
+    /** The health of long-term storage as seen by the partition. */
     public enum State {
-        /** The storage has not answered yet. */
+        /** The storage has not responded yet. */
         STARTING,
-        /** Data is moved as it should be. */
+        /** Data is being flushed normally. */
         RUNNING,
-        /** The storage fails; it is tried again and again. */
+        /** Storage calls are failing and being retried. */
         FAILING,
-        /** This is not the storage that the chunks are in: nothing is read or written until the next start. */
+        /**
+         * The configured storage is not the one that holds the chunks. Reads and writes are disabled until a restart.
+         */
         WRONG_STORAGE,
-        /** There is none: data stays in the log. */
+        /** No storage is configured, so data stays in the log. */
         NONE
     }
 

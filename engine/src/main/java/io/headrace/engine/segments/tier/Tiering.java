@@ -17,18 +17,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Does all the work of a {@code segments} partition with long-term storage. Volatile: it starts anew with each owner, and
- * finds in the durable state what there is to do. Driven by ticks and by answers of the storage, which come as
+ * Coordinates all long-term storage access for a {@code segments} partition. Its state is volatile: each new owner
+ * derives the pending work from the durable state. Driven by ticks and by storage responses, which arrive as
  * {@link OwnCommand.StorageAnswered}.
  *
- * <p>Before anything else the storage must tell its identity. Chunks are known by their names only, and an empty directory
- * where a file system is not mounted looks like a storage from which all chunks were deleted.
+ * <p>The storage identity is verified first. Chunks are identified only by name, so the empty mount point of an
+ * unmounted file system would otherwise look like a storage whose chunks were all deleted.
  */
 public final class Tiering {
     private static final Logger LOG = LoggerFactory.getLogger(Tiering.class);
     private static final long SAY_MILLIS = 10_000;
 
-    /** Marks of segments that there may be something to do for. */
+    /** The marks of segments that may have pending tiering work. */
     public static final int MARKS = SegmentRows.IN_LOG | SegmentRows.IN_CHUNKS;
 
     private final SegmentsState state;
@@ -49,7 +49,7 @@ public final class Tiering {
     private String wrong = "";
     private boolean saidFailing;
 
-    /** Number of the segment at which the present review for overlooked segments began, or the next one will begin. */
+    /** Segment ID at which the current or next scan for untracked segments starts. */
     private long reviewFrom = 1;
 
     private long saidMillis;
@@ -72,12 +72,12 @@ public final class Tiering {
         joins.consider(segment);
     }
 
-    /** To be used for reads of what is in chunks. */
+    /** Returns the fetcher for data stored in chunks. */
     public ChunkReads reads() {
         return reads;
     }
 
-    /** Executes one step of a verification, unless the identity of the storage is unconfirmed. */
+    /** Executes one verification step. Fails if the storage identity has not been confirmed. */
     public void verify(
             SegmentCommand.Verify command,
             ReplyTo<? super SegmentReply> replyTo,
@@ -95,13 +95,13 @@ public final class Tiering {
         if (access.isPossible()) {
             identify();
         } else if (state.chunks().count() > 0) {
-            refuse("without long-term storage: start it with the address that was used before", turn);
+            refuse("without long-term storage: restart with the previous storage address", turn);
         } else {
             enter(TierStatus.State.NONE, turn);
         }
     }
 
-    /** A review has found a segment that may have data to move or chunks to join. */
+    /** Handles a scanned segment that may have data to flush or chunks to join. */
     public void found(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
         if (!access.isPossible()) {
             return;
@@ -122,26 +122,26 @@ public final class Tiering {
         }
     }
 
-    /** A segment has data in the log, and another one has been merged into it. */
+    /** Schedules a flush for a merge target that has unflushed data. */
     public void merged(Segment target, Turn<SegmentCommand, SegmentReply> turn) {
         if (access.isPossible()) {
             writer.merged(target, turn);
         }
     }
 
-    /** A segment is deleted or merged into another one. */
+    /** Cancels tiering work for a deleted or merged segment. */
     public void ended(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
         recent.ended(segment);
         writer.ended(segment, turn);
         joins.ended(segment);
     }
 
-    /** Goes on with what the storage has answered. */
+    /** Processes the queued storage responses. */
     public void answered(Turn<SegmentCommand, SegmentReply> turn) {
         completions.run(turn);
     }
 
-    /** Goes on with a frame that has been loaded. */
+    /** Resumes the flushes that were waiting for a frame. */
     public void loaded(long frame, Turn<SegmentCommand, SegmentReply> turn) {
         writer.loaded(frame, turn);
     }
@@ -173,14 +173,14 @@ public final class Tiering {
                 ReplyTo.ifLost(reason -> pipelines.endReview(false)));
     }
 
-    /** Whether a review has to stop, because no more segments can get a pipeline now. */
+    /** Returns whether a scan must stop because the pipeline limit has been reached. */
     public boolean isFull() {
         return pipelines.isFull();
     }
 
     /**
-     * A review has ended, with {@code next} 0, or has stopped at {@code next}. In that case the next review goes on from
-     * there, and the one after it from the beginning.
+     * Finishes a scan. A {@code next} of 0 means that it reached the end. Otherwise the next scan resumes at
+     * {@code next}, and the one after that starts from the beginning.
      */
     public void reviewed(long next) {
         pipelines.endReview(next == 0 && reviewFrom == 1);
@@ -194,15 +194,15 @@ public final class Tiering {
         verifier.lost(reason);
     }
 
-    /** Logs when the storage begins to fail or works again, but not each change of a storage that fails now and then. */
+    /** Logs storage failures and recoveries, rate-limited in case the storage is flapping. */
     private void say(long now) {
         if (isFailing() != saidFailing && now - saidMillis >= SAY_MILLIS) {
             saidFailing = isFailing();
             saidMillis = now;
             if (saidFailing) {
-                LOG.warn("{}: long-term storage fails and will be retried: {}", tier.partition(), access.problem());
+                LOG.warn("Long-term storage is failing for {}; retrying: {}", tier.partition(), access.problem());
             } else {
-                LOG.info("{}: long-term storage works again", tier.partition());
+                LOG.info("Long-term storage has recovered for {}", tier.partition());
             }
         }
     }
@@ -239,7 +239,7 @@ public final class Tiering {
         access.identity(this::identified, (failure, later) -> {
             asking = false;
             if (!backoff.isFailing()) {
-                LOG.warn("{}: long-term storage cannot be reached: {}", tier.partition(), failure.getMessage());
+                LOG.warn("Long-term storage is unreachable for {}: {}", tier.partition(), failure.getMessage());
             }
             backoff.failed(later.now());
         });
@@ -250,7 +250,7 @@ public final class Tiering {
         Chunks chunks = state.chunks();
         if (chunks.count() > 0 && !chunks.storage().equals(identity)) {
             refuse(
-                    "with " + identity + ": mount the right directory, or start with the address that was used before",
+                    "with " + identity + ": mount the right directory, or restart with the previous storage address",
                     turn);
             return;
         }
@@ -263,9 +263,9 @@ public final class Tiering {
         enter(TierStatus.State.RUNNING, turn);
     }
 
-    /** @param how the server was started, and what to do about it */
+    /** @param how the end of the error message, describing the configured storage and the remedy */
     private void refuse(String how, Turn<SegmentCommand, SegmentReply> turn) {
-        wrong = tier.partition() + " has data in the long-term storage "
+        wrong = tier.partition() + " has data in long-term storage "
                 + state.chunks().storage() + ", but the server was started " + how;
         LOG.error("{}", wrong);
         enter(TierStatus.State.WRONG_STORAGE, turn);

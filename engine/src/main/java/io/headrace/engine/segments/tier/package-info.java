@@ -1,44 +1,46 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The way of a segment's data between the log and long-term storage. {@code Tiering} does all work with the storage:
- * {@code StorageWriter} writes data into chunks ({@code OpenChunks}), {@code ChunkJoins} joins small chunks,
- * {@code ChunkDeletions} deletes unused ones, and {@code ChunkReads} reads them for clients. Everything runs on the
- * partition's loop and must not block it. Answers of the storage come back as commands of the partition's own, and are
- * logged when something durable follows from them.
+ * Moves segment data from the log to long-term storage and reads it back. {@code TieringManager} coordinates all
+ * storage access: {@code StorageWriter} writes data to chunks through {@code OpenChunkManager}, {@code ChunkJoiner}
+ * joins small chunks, {@code ChunkGarbageCollector} deletes unused ones, and {@code ChunkFetcher} reads them for
+ * clients. All code runs on the partition's event loop and must not block. Storage responses arrive as internal
+ * commands, and any resulting durable change is logged.
  *
- * <p>All state here is volatile and starts anew with each owner. What is durable belongs to {@code segments}: chunks that may
- * still change are in {@code Chunks}, all others are rows ({@code ChunkRows}).
+ * <p>All state in this package is volatile and is reset when the owner changes. Durable state lives in
+ * {@code segments}: mutable chunks in {@code ChunkCatalog} and all others in {@code ChunkRows}.
  *
  * <ul>
- *   <li><b>When.</b> A segment is due after some seconds, when it has some megabytes, or when much has been appended to
- *       others since, because the log is kept from the oldest data on. Transactions wait longer: most are merged
- *       before. Where journal and long-term storage are on the same disk, moving data frees nothing. Then it stays in
- *       the journal until that needs room, and much is deleted before.
- *   <li><b>What first.</b> The oldest data, for which the log is kept. If that has left memory, it takes turns with data that
- *       is still there: else everything would have to be read back for as long as much is appended.
- *   <li><b>Writes.</b> One write and one sync take up to 16 MiB, straight from the memory of frames. If frames have
- *       data of many segments, it is copied into reused memory ({@code CopyMemory}), so that one write does not keep
- *       all these frames. Frames that have left memory are read back in order, each once for all segments that have
- *       data in it.
- *   <li><b>Open chunks.</b> Each segment has a chunk that stays open for its next flush, up to a number that the
- *       storage sets: 16,384 with files, 256 with HDFS, where each costs threads. Segments beyond that, and all
- *       segments where chunks can only be read when they are sealed (S3), get a whole chunk for each flush. After a
- *       failure the chunk is left as it is, and the data goes into another one.
- *   <li><b>Joins.</b> Small chunks that follow each other are joined, unless the first is larger than all others
- *       together: so bytes are copied a few times at most. A join is logged first, and repeated until its outcome is
- *       known. The storage verifies and copies the data; only a join that version 0.1.0 began on HDFS consumes its sources.
- *   <li><b>Damage.</b> The storage verifies checksums on every read. {@code ChunkReads} and {@code ChunkVerifier} narrow a
- *       failure down to the damaged bytes ({@code ReadWindow}) and record them in the partition's {@code DamageTable}.
- *   <li><b>Deletion</b> follows the commit that made a chunk unused. Chunks of earlier epochs that an owner does not
- *       know after recovery are garbage. It finds them by listing, at the beginning and again later, because a former
- *       owner may write on until its log refuses it. Chunks from before a rebuild are spared, and in a cluster the sources
- *       of a join are kept until a checkpoint names its target.
- *   <li><b>Reads.</b> Blocks have one size and are filled in place. A reply refers to blocks, unless it is so small
- *       that it would hold much more memory than it has bytes.
- *   <li><b>While the storage is away</b> everything stays in the log, up to a bound on bytes, in which each piece
- *       counts 256 bytes more. Then writers wait, with a reason in the log and in {@code /health}, until a little has
- *       moved. In the same way a slow storage slows writers down to its own pace.
+ *   <li><b>Flush triggers.</b> A segment is flushed after a few seconds, after a few megabytes, or after heavy appends
+ *       to other segments, because the log is retained from the oldest unflushed data onward. Transactions wait longer,
+ *       since most are merged first. If the journal and long-term storage share a disk, flushing frees no space, so
+ *       data stays in the journal until the journal needs the space; much of it is deleted before then.
+ *   <li><b>Flush order.</b> The oldest data is flushed first, since it prevents log truncation. If it has been evicted,
+ *       flushes alternate between it and data still in memory. Otherwise, under sustained load, all data would have to
+ *       be read back from the log.
+ *   <li><b>Writes.</b> One write and sync covers up to 16 MiB, directly from frame memory. If frames contain data for
+ *       many segments, the data is copied to pooled buffers ({@code CopyBufferPool}), so that one write does not pin
+ *       all those frames. Evicted frames are read back in order, once for all segments with data in them.
+ *   <li><b>Open chunks.</b> Each segment keeps a chunk open for its next flush, up to a storage-specific limit: 16,384
+ *       for files and 256 for HDFS, where each open chunk uses threads. Beyond the limit, and on storage where only
+ *       sealed chunks are readable (S3), each flush creates a complete chunk. After a failure, the chunk is left
+ *       unchanged and the data is written to a new one.
+ *   <li><b>Joins.</b> Consecutive small chunks are joined unless the first is larger than the rest combined, so each
+ *       byte is copied only a few times. A join is logged first and retried until its outcome is known. The storage
+ *       verifies and copies the data; only a join started by version 0.1.0 on HDFS consumes its sources.
+ *   <li><b>Corruption.</b> The storage verifies checksums on every read. {@code ChunkFetcher} and {@code ChunkVerifier}
+ *       narrow a failure down to the damaged range ({@code ReadWindow}) and record it in the partition's
+ *       {@code DamageTable}.
+ *   <li><b>Deletion.</b> A chunk is deleted after the commit that made it unused. Chunks from earlier epochs that are
+ *       absent from the recovered state are garbage. The owner finds them by listing the directory at startup and again
+ *       later, because a previous owner may keep writing until the log fences it. Chunks that predate a rebuild are
+ *       kept, and in a cluster join sources are kept until a checkpoint references the target.
+ *   <li><b>Reads.</b> Blocks have a fixed size and are filled in place. Replies reference blocks without copying,
+ *       except for small replies, which would pin disproportionate amounts of memory.
+ *   <li><b>Outages.</b> While the storage is unavailable, data stays in the log up to a byte limit that includes 256
+ *       bytes of overhead per piece. At the limit, writers are paused until some data has been flushed, and the reason
+ *       is logged and shown in {@code /health}. The same mechanism throttles writers to the throughput of a slow
+ *       storage.
  * </ul>
  */
 @NullMarked

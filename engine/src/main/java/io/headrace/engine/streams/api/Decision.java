@@ -4,19 +4,19 @@ package io.headrace.engine.streams.api;
 import io.headrace.engine.codec.TypeId;
 import java.util.List;
 
-/** What is to be done about the load of a segment, and why. */
+/** An auto-scaling decision for a segment, with its reason. */
 public sealed interface Decision {
 
     Reason reason();
 
-    /** Replaces a segment by {@code parts} segments with equal shares of its key space. */
+    /** Splits a segment into {@code parts} segments with equal key ranges. */
     @TypeId(1)
     record Split(long segmentId, int parts, Reason reason) implements Decision {}
 
     /**
-     * Replaces neighbours by one segment.
+     * Merges adjacent segments into one.
      *
-     * @param segmentIds in the order of their keys
+     * @param segmentIds the segments in key order
      */
     @TypeId(2)
     record Merge(List<Long> segmentIds, Reason reason) implements Decision {
@@ -26,9 +26,10 @@ public sealed interface Decision {
     }
 
     /**
-     * Marks a segment as cold, so that it may be merged with cold neighbours.
+     * Marks a segment as cold, so that it can be merged with cold neighbours.
      *
-     * @param untilMillis {@link Long#MAX_VALUE} if the segment stays cold until there is load again
+     * @param untilMillis the marker's expiry time, or {@link Long#MAX_VALUE} if the segment stays cold until load
+     *     resumes
      */
     @TypeId(3)
     record Cold(long segmentId, long untilMillis, Reason reason) implements Decision {}
@@ -37,33 +38,33 @@ public sealed interface Decision {
     @TypeId(4)
     record Warm(long segmentId, Reason reason) implements Decision {}
 
-    /** Changes nothing. */
+    /** Leaves the segment unchanged. */
     @TypeId(5)
     record None(Reason reason) implements Decision {}
 
-    /** Why something is decided; the text is for people. Constants are stored by ordinal: never reorder them. */
+    /** The reason for a decision, with a human-readable description. Persisted by ordinal; do not reorder. */
     enum Reason {
-        BURST("the rate over the shortest window is above 5 times the target"),
-        HIGH("the rate over the second window is above twice the target"),
-        ABOVE_TARGET("the rate over the third window is above the target"),
-        LOW("all rates are below the target, that over the longest window below half of it"),
-        SILENT("nothing was written for as long as the longest window"),
-        BACK("a segment that was cold has load again"),
+        BURST("the rate over the short window exceeds 5 times the target"),
+        HIGH("the rate over the medium window exceeds twice the target"),
+        ABOVE_TARGET("the rate over the long window exceeds the target"),
+        LOW("all rates are below the target, and the rate over the longest window is below half the target"),
+        SILENT("the segment was idle throughout the longest window"),
+        BACK("load has resumed on a cold segment"),
 
         FIXED("the number of segments is fixed by the policy"),
         NOT_ACTIVE("the stream is sealed, or is being created or sealed"),
         NO_REPORT("no load has been reported since the controller started"),
         TOO_OLD("the latest report is too old to act on"),
-        OTHER_UNIT("the load was measured in the unit of a former policy"),
-        NOT_CURRENT("the segment has been replaced already"),
-        COOLING_DOWN("the segment has not been measured for long enough"),
-        WITHIN_LIMITS("the load is neither high nor low"),
+        OTHER_UNIT("the load was measured in the unit of a previous policy"),
+        NOT_CURRENT("the segment has already been replaced"),
+        COOLING_DOWN("the segment is still in its cooldown period"),
+        WITHIN_LIMITS("the load is within the scaling thresholds"),
         LOW_TOO_BRIEFLY("the load is low, but has not been measured over the longest window yet"),
-        AT_MINIMUM("the stream already has the minimum number of segments of its policy"),
-        AT_MAXIMUM("the stream has as many segments as a stream may have, or has used up all their numbers"),
-        TOO_NARROW("the key space of the segment cannot be divided further"),
-        COLD_ALREADY("the segment is known to be cold, and none of its neighbours is"),
-        BUSY("the stream is being changed, or there is no heap left for scaling; this is decided again later");
+        AT_MINIMUM("the stream is at its policy's minimum segment count"),
+        AT_MAXIMUM("the stream has reached the maximum segment count or run out of segment numbers"),
+        TOO_NARROW("the segment's key range is too narrow to split"),
+        COLD_ALREADY("the segment is already marked cold and has no cold neighbour"),
+        BUSY("scaling is postponed while the stream is busy or the heap quota is exhausted");
 
         private final String text;
 

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 public sealed interface InternalCommand extends StreamCommand.Internal {
 
     /**
-     * Creates the mark stream of a stream, or the state stream of a reader group, even if the scope is being removed.
-     * Answered by {@link StreamReply.CreateStreamStatus}.
+     * Creates a mark stream or a reader group's state stream, even if the scope is being deleted. Reply:
+     * {@link StreamReply.CreateStreamStatus}.
      */
     record EnsureStream(StreamName stream, StreamConfiguration configuration) implements InternalCommand {
         @Override
@@ -24,10 +24,10 @@ public sealed interface InternalCommand extends StreamCommand.Internal {
     }
 
     /**
-     * Makes a reader group a subscriber of a stream, or lets a subscriber begin anew with a higher generation. Answered
-     * by {@link StreamReply.UpdateSubscriberStatus}.
+     * Subscribes a reader group to a stream, or resets the subscription if the generation is higher. Reply:
+     * {@link StreamReply.UpdateSubscriberStatus}.
      *
-     * @param start where the group begins to read; unbounded for the head of the stream
+     * @param start the group's start position; unbounded for the head of the stream
      */
     record AddSubscriber(StreamName stream, String subscriber, UUID groupId, long generation, StreamCut start)
             implements InternalCommand {
@@ -37,7 +37,10 @@ public sealed interface InternalCommand extends StreamCommand.Internal {
         }
     }
 
-    /** Answered by {@link StreamReply.UpdateSubscriberStatus}; a missing stream or subscriber is success. */
+    /**
+     * Unsubscribes a reader group. Succeeds even if the stream or subscriber does not exist. Reply:
+     * {@link StreamReply.UpdateSubscriberStatus}.
+     */
     record RemoveSubscriber(StreamName stream, String subscriber, UUID groupId) implements InternalCommand {
         @Override
         public String scope() {
@@ -45,10 +48,12 @@ public sealed interface InternalCommand extends StreamCommand.Internal {
         }
     }
 
-    /** The load of a segment. Answered by {@link StreamReply.Accepted}, whatever comes of it. */
+    /** Reports a segment's load. The reply is always {@link StreamReply.Accepted}. */
     record ReportLoad(StreamName stream, long segmentId, Load load) implements InternalCommand {
 
-        /** The report on a segment, for the owner of its stream; empty if the segment does not belong to a stream. */
+        /**
+         * Creates a load report for the segment's stream, or returns empty if the segment does not belong to a stream.
+         */
         public static Optional<ReportLoad> of(String segment, Load load) {
             return SegmentName.parse(segment)
                     .map(name -> new ReportLoad(new StreamName(name.scope(), name.stream()), name.id(), load));
@@ -61,7 +66,7 @@ public sealed interface InternalCommand extends StreamCommand.Internal {
     }
 
     /**
-     * A command of a workflow. Answered by {@link StreamReply.Outdated} if it comes too late; see {@link CallStamp}.
+     * Wraps a command sent by a workflow. A stale call receives {@link StreamReply.Outdated}; see {@link CallStamp}.
      */
     record Called(CallStamp stamp, StreamCommand command) implements InternalCommand {
         @Override
@@ -71,12 +76,12 @@ public sealed interface InternalCommand extends StreamCommand.Internal {
     }
 
     /**
-     * A call of this owner of the partition has been answered, or was lost. Has no reply.
+     * Notifies the partition that one of its calls received a reply or was lost. Has no reply.
      *
-     * @param run number of the run of a step that made the call
-     * @param call index of the call within the run
-     * @param segmentReply of a call to a {@code segments} partition
-     * @param streamReply of a call to a {@code streams} partition; if both are null the call was lost
+     * @param run the ID of the run that sent the call
+     * @param call the index of the call within the run
+     * @param segmentReply the reply from a {@code segments} partition
+     * @param streamReply the reply from a {@code streams} partition; both replies are null if the call was lost
      */
     record CallDone(
             long run,

@@ -3,13 +3,13 @@ package io.headrace.engine.streams.api;
 
 import java.util.List;
 
-/** A change of a mirrored stream that has been made at the source. Each may be repeated. */
+/** A change at the source that is applied to a mirrored stream. All steps are idempotent. */
 public sealed interface MirrorStep {
 
     /**
      * Creates the stream.
      *
-     * @param history all epochs from 0 on; the segments of the last one are created
+     * @param history all epochs, starting at 0; only the last epoch's segments are created
      */
     record Begin(StreamConfiguration configuration, List<Advance> history) implements MirrorStep {
         public Begin {
@@ -17,15 +17,15 @@ public sealed interface MirrorStep {
         }
     }
 
-    /** Puts a configuration in force, without replacing segments because of it. */
+    /** Applies a configuration without replacing any segments. */
     record Configure(StreamConfiguration configuration) implements MirrorStep {}
 
     /**
-     * Begins the next epoch, and seals the segments that are not in it.
+     * Starts the next epoch and seals the segments that it replaces.
      *
-     * @param epoch its number
-     * @param createdMillis when it was created at the source
-     * @param segments with the ids that they have at the source
+     * @param epoch the epoch number
+     * @param createdMillis the creation time at the source
+     * @param segments the epoch's segments, with their source IDs
      */
     record Advance(int epoch, long createdMillis, List<SegmentRange> segments) implements MirrorStep {
         public Advance {
@@ -33,21 +33,20 @@ public sealed interface MirrorStep {
         }
     }
 
-    /** Drops the data of a segment before an offset. If the segment is shorter, it begins and ends there from now on. */
+    /** Drops a segment's data before an offset. A shorter segment becomes empty, starting at that offset. */
     record Skip(long segmentId, long offset) implements MirrorStep {}
 
-    /** Moves the head to a cut. Segments that are shorter begin and end there from now on. */
+    /** Moves the head to a cut. Shorter segments become empty, starting at their offset in the cut. */
     record Truncate(StreamCut cut) implements MirrorStep {}
 
     /**
-     * Tells of the newest watermark that has been copied. Those of the released stream follow it.
-     *
-     * @param lower as in the watermark, like the two after it
+     * Records the bounds and position of the latest copied watermark. After the release, new watermarks continue from
+     * it.
      */
     record Note(long lower, long upper, StreamCut position) implements MirrorStep {}
 
     record Seal() implements MirrorStep {}
 
-    /** Makes the stream an ordinary one. */
+    /** Converts the mirrored stream into a regular stream. */
     record Release() implements MirrorStep {}
 }

@@ -2,14 +2,15 @@
 package io.headrace.engine.streams.api;
 
 /**
- * Why a transaction is prepared: it is to be committed under this number, together with all that have the same preparation.
+ * Identifies the commit that a transaction is prepared for. Transactions with the same preparation are committed
+ * together.
  *
- * @param owner a name that a program has chosen, such as that of a job
- * @param number of the commit; the stream remembers which ones an owner has made
+ * @param owner an application-defined name, such as a job name
+ * @param number the commit number; the stream records the numbers that each owner has committed
  */
 public record Preparation(String owner, long number) {
     @Override
     public String toString() {
-        return "number " + number + " of the owner " + owner;
+        return "commit " + number + " of owner " + owner;
     }
 }

@@ -10,13 +10,13 @@ import java.util.UUID;
 /**
  * The configuration of a reader group. Clients compare it field by field.
  *
- * @param retentionType wire code: 0 none, 1 manual release, 2 release at the last checkpoint. Above 0 the group is a
- *     subscriber of its streams
- * @param generation 0 at first, one more with each update
- * @param id chosen by the controller if it is all zero in a request to create a group
- * @param startCuts one for each stream of the group, possibly unbounded
- * @param endCuts one for each stream of the group, possibly unbounded
- * @param rolloverBytes of the group's state stream; 0 for the default
+ * @param retentionType the wire code: 0 for none, 1 for manual release, 2 for release at the last checkpoint. A
+ *     non-zero value subscribes the group to its streams
+ * @param generation starts at 0 and is incremented by each update
+ * @param id the group ID; assigned by the controller if it is all zeros in a create request
+ * @param startCuts the start cut for each stream, possibly unbounded
+ * @param endCuts the end cut for each stream, possibly unbounded
+ * @param rolloverBytes the rollover size of the group's state stream, or 0 for the default
  */
 public record ReaderGroupConfiguration(
         long groupRefreshMillis,
@@ -36,7 +36,7 @@ public record ReaderGroupConfiguration(
         endCuts = Collections.unmodifiableSortedMap(new TreeMap<>(endCuts));
     }
 
-    /** A group over whole streams with the settings that clients use by default. */
+    /** Creates a configuration that reads the given streams in full, with the client's default settings. */
     public static ReaderGroupConfiguration over(UUID id, int retentionType, StreamName... streams) {
         Map<StreamName, StreamCut> cuts = new TreeMap<>();
         for (StreamName stream : streams) {

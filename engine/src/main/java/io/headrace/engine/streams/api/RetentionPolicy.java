@@ -2,15 +2,15 @@
 package io.headrace.engine.streams.api;
 
 /**
- * How much of a stream is kept.
+ * Defines how much data a stream retains.
  *
- * @param min milliseconds or bytes to keep at least
- * @param max milliseconds or bytes above which data goes even if subscribers have not read it; {@link
- *     Long#MAX_VALUE} for no limit
+ * @param min the minimum to retain, in milliseconds or bytes
+ * @param max the limit, in milliseconds or bytes, above which data is deleted even if subscribers have not read it;
+ *     {@link Long#MAX_VALUE} for no limit
  */
 public record RetentionPolicy(Type type, long min, long max) {
 
-    /** Constants are stored by ordinal: never reorder them. */
+    /** The retention criterion. Persisted by ordinal; do not reorder. */
     public enum Type {
         TIME,
         SIZE

@@ -5,47 +5,47 @@ import io.headrace.engine.segments.Load;
 import io.headrace.engine.segments.LoadOptions;
 
 /**
- * All thresholds of automatic scaling. Rates are compared with the target rate of the stream's policy.
+ * The auto-scaling thresholds. Rates are compared with the target rate of the stream's policy.
  *
- * @param measured windows of the rates: a rate is trusted when the segment has been measured for longer than its window
- * @param coolDownMillis a segment that has been measured for no longer than this is left alone, so that one change can
- *     show its effect before the next
- * @param coldMillis how long a segment counts as cold after its load was found to be low, and how long that is not
- *     logged again
- * @param validMillis age at which a report is too old to act on
+ * @param measured the rate windows; a rate is used only once the segment has been measured for longer than its window
+ * @param coolDownMillis how long a segment must be measured before it can scale, so that one change takes effect before
+ *     the next
+ * @param coldMillis the TTL of a cold marker for low load; the marker is not logged again during that time
+ * @param validMillis the maximum age of a usable load report
  */
 public record ScaleLimits(LoadOptions measured, long coolDownMillis, long coldMillis, long validMillis) {
 
-    /** A load this many times the target over the shortest window is a burst that cannot wait. */
+    /** The multiple of the target rate that, over the short window, indicates a burst and triggers a split. */
     public static final double SHORT_FACTOR = 5;
 
-    /** The same over the second window. */
+    /** The multiple of the target rate that triggers a split over the medium window. */
     public static final double MEDIUM_FACTOR = 2;
 
     /**
-     * A load above the target over the third window is lasting. A load below the target over all three windows is low.
+     * The multiple of the target rate that indicates sustained load over the long window. Load below the target in all
+     * three windows is low.
      */
     public static final double LONG_FACTOR = 1;
 
     /**
-     * A low load is lasting if it is also below half the target over the longest window: two such segments merged are
-     * not above the target.
+     * Low load is sustained if it is also below this fraction of the target over the longest window. Merging two such
+     * segments does not exceed the target.
      */
     public static final double LOW_FACTOR = 0.5;
 
-    /** Most segments that one merge replaces. */
+    /** Maximum number of segments per merge. */
     public static final int MAX_MERGED = 3;
 
     public static final ScaleLimits DEFAULT = atPace(1);
 
-    /** The usual times, all of them divided by {@code pace}, as {@link LoadOptions#atPace} does it. */
+    /** Returns the default limits with all durations divided by {@code pace}, like {@link LoadOptions#atPace}. */
     public static ScaleLimits atPace(int pace) {
         LoadOptions measured = LoadOptions.atPace(pace);
         long tenMinutes = measured.longMillis();
         return new ScaleLimits(measured, tenMinutes, tenMinutes, tenMinutes);
     }
 
-    /** Time until a segment has cooled down and may be replaced; 0 if it has. */
+    /** Returns the remaining cooldown in milliseconds, or 0 if the segment may be scaled. */
     public long coolDownLeft(Load load) {
         return load.silent() ? 0 : Math.max(0, coolDownMillis - load.ageMillis());
     }

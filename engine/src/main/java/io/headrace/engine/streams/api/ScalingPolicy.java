@@ -2,23 +2,22 @@
 package io.headrace.engine.streams.api;
 
 /**
- * How the number of segments of a stream follows its load.
+ * Defines how a stream's segment count adapts to load.
  *
- * @param targetRate KB/s or events/s per segment, above 0; 0 for a fixed number
- * @param scaleFactor most pieces that one split makes, at least 1, which has the effect of 2; 0 for a fixed
- *     number
- * @param minSegments least and initial number of segments or, for a fixed number, that number; at least 1
+ * @param targetRate the positive target per segment in KB/s or events/s; 0 for a fixed policy
+ * @param scaleFactor the maximum number of parts per split, at least 1 (treated as 2); 0 for a fixed policy
+ * @param minSegments the minimum and initial segment count, or the exact count for a fixed policy; at least 1
  */
 public record ScalingPolicy(Type type, int targetRate, int scaleFactor, int minSegments) {
 
-    /** Constants are stored by ordinal: never reorder them. */
+    /** The scaling criterion. Persisted by ordinal; do not reorder. */
     public enum Type {
         FIXED_NUM_SEGMENTS,
         BY_RATE_IN_KBYTES_PER_SEC,
         BY_RATE_IN_EVENTS_PER_SEC
     }
 
-    /** Most segments that one stream may have at a time. */
+    /** Maximum number of active segments per stream. */
     public static final int MAX_SEGMENTS = 10_000;
 
     public static ScalingPolicy fixed(int segments) {
@@ -29,7 +28,7 @@ public record ScalingPolicy(Type type, int targetRate, int scaleFactor, int minS
         return type == Type.FIXED_NUM_SEGMENTS;
     }
 
-    /** Code of the type in the segment store. */
+    /** Returns the segment store's code for the policy type. */
     public int storeType() {
         return switch (type) {
             case FIXED_NUM_SEGMENTS -> 0;

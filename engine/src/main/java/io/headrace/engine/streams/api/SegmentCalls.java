@@ -10,10 +10,10 @@ import io.headrace.engine.segments.SegmentReply;
 public interface SegmentCalls {
 
     /**
-     * Sends a command to whichever partition has its segment. Called on the loop of the {@code streams} partition; must
-     * not block, and must not call back before it returns.
+     * Sends a command to the partition that owns its segment. Called on the {@code streams} partition's event loop;
+     * must not block or invoke the callback synchronously.
      *
-     * @param replyTo may be called on any thread, more than once, or never: the caller repeats what stays unanswered
+     * @param replyTo may be invoked on any thread, more than once, or never; the caller retries if no reply arrives
      */
     void call(SegmentCommand command, ReplyTo<SegmentReply> replyTo);
 }

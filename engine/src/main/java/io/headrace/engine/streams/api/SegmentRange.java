@@ -2,20 +2,20 @@
 package io.headrace.engine.streams.api;
 
 /**
- * A segment and the part of the key space that it serves.
+ * A segment and its key range.
  *
- * @param id creation epoch in the upper, segment number in the lower half; -1 if there is none yet
- * @param low inclusive
- * @param high exclusive; 1.0 closes the space
+ * @param id the creation epoch in the upper 32 bits and the segment number in the lower 32 bits; -1 if not yet assigned
+ * @param low the lower bound, inclusive
+ * @param high the upper bound, exclusive; 1.0 is the end of the key space
  */
 public record SegmentRange(long id, double low, double high) {
 
-    /** A part of the key space for a segment that has yet to be made. */
+    /** Creates a key range for a segment that does not exist yet. */
     public static SegmentRange withoutId(double low, double high) {
         return new SegmentRange(-1, low, high);
     }
 
-    /** Whether the two have more in common than an end. */
+    /** Returns whether the key ranges overlap. Adjacent ranges do not. */
     public boolean overlaps(SegmentRange other) {
         return low < other.high && other.low < high;
     }

@@ -3,15 +3,15 @@ package io.headrace.engine.streams.api;
 
 import io.headrace.engine.partition.ReplyTo;
 
-/** Sends commands to {@code streams} partitions, this one included. */
+/** Sends commands to {@code streams} partitions, including the sender's own. */
 @FunctionalInterface
 public interface StreamCalls {
 
     /**
-     * Sends a command to whichever partition has its scope. Called on the loop of a {@code streams} partition; must not
-     * block, and must not call back before it returns.
+     * Sends a command to the partition that owns its scope. Called on a {@code streams} partition's event loop; must
+     * not block or invoke the callback synchronously.
      *
-     * @param replyTo may be called on any thread, more than once, or never: the caller repeats what stays unanswered
+     * @param replyTo may be invoked on any thread, more than once, or never; the caller retries if no reply arrives
      */
     void call(StreamCommand command, ReplyTo<StreamReply> replyTo);
 }

@@ -6,19 +6,22 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * A command to a {@code streams} partition. Most stand for a remote procedure of the controller. Each command names the
- * {@link StreamReply} that answers it; any command may also be answered with {@link StreamReply.Failed}.
+ * A command for a {@code streams} partition. Most commands correspond to a controller RPC. Each documents its
+ * {@link StreamReply} type, and any command may fail with {@link StreamReply.Failed}.
  *
- * <p>Commands may be repeated, also while an earlier one like it is still at work: the repeat joins that work. There
- * are two exceptions. Each {@link CreateTransaction} creates a transaction; unused ones end with their leases. An
- * {@link UpdateReaderGroup} that has succeeded already is refused, because the generation has moved on.
+ * <p>Commands are safe to retry; a retry joins the original operation if that is still in progress. There are two
+ * exceptions. Every {@link CreateTransaction} creates a new transaction, and unused ones expire with their leases.
+ * Retrying a successful {@link UpdateReaderGroup} fails because the generation has advanced.
  */
 public sealed interface StreamCommand {
 
-    /** Scope that decides which partition executes the command (see {@link io.headrace.codecs.name.Slots}). */
+    /**
+     * Returns the scope, which determines the partition that executes the command (see
+     * {@link io.headrace.codecs.name.Slots}).
+     */
     String scope();
 
-    /** A command about one stream. */
+    /** A command that targets one stream. */
     sealed interface OfStream extends StreamCommand {
         StreamName stream();
 
@@ -30,155 +33,177 @@ public sealed interface StreamCommand {
 
     // ------------------------------------------------------------------------------------------------ scopes
 
-    /** Answered by {@link StreamReply.CreateScopeStatus}. */
+    /** Creates a scope. Reply: {@link StreamReply.CreateScopeStatus}. */
     record CreateScope(String scope) implements StreamCommand {}
 
-    /** Deletes an empty scope. Answered by {@link StreamReply.DeleteScopeStatus}. */
+    /** Deletes an empty scope. Reply: {@link StreamReply.DeleteScopeStatus}. */
     record DeleteScope(String scope) implements StreamCommand {}
 
     /**
-     * Deletes a scope and all in it. Answered, when all is gone, by {@link StreamReply.DeleteScopeStatus}; INVALID_ARGUMENT while
-     * a stream in it has prepared transactions.
+     * Deletes a scope and its contents. Reply: {@link StreamReply.DeleteScopeStatus}, on completion. Fails with
+     * INVALID_ARGUMENT if any stream in the scope has prepared transactions.
      */
     record DeleteScopeRecursive(String scope) implements StreamCommand {}
 
-    /** Answered by {@link StreamReply.Exists}. */
+    /** Checks whether a scope exists. Reply: {@link StreamReply.Exists}. */
     record CheckScopeExists(String scope) implements StreamCommand {}
 
     /**
-     * Lists the scopes of this partition, sorted. Answered by {@link StreamReply.NamePage}.
+     * Lists this partition's scopes in name order. Reply: {@link StreamReply.NamePage}.
      *
-     * @param token empty at first, then that of the page before; see {@link StreamReply.NamePage}
-     * @param limit names per page, 1 to {@link #MAX_PAGE}
+     * @param token the continuation token from the previous page, or empty for the first page
+     * @param limit the page size, 1 to {@link #MAX_PAGE}
      */
     record ListScopes(String token, int limit) implements StreamCommand {
-        /** Goes to every partition; the caller joins the pages. */
+        /** Returns an empty string: the caller queries every partition and merges the pages. */
         @Override
         public String scope() {
             return "";
         }
     }
 
-    /** Most names in a page. */
+    /** Maximum number of names per page. */
     int MAX_PAGE = 1_000;
 
     // ----------------------------------------------------------------------------------------------- streams
 
-    /** Answered, when the stream can be used, by {@link StreamReply.CreateStreamStatus}. */
+    /** Creates a stream. Reply: {@link StreamReply.CreateStreamStatus}, once the stream is ready for use. */
     record CreateStream(StreamName stream, StreamConfiguration configuration) implements OfStream {}
 
-    /** Answered, when all is in force, by {@link StreamReply.UpdateStreamStatus}. */
+    /**
+     * Updates a stream's configuration. Reply: {@link StreamReply.UpdateStreamStatus}, once the update has taken
+     * effect.
+     */
     record UpdateStream(StreamName stream, StreamConfiguration configuration) implements OfStream {}
 
-    /** Answered, when the data is gone, by {@link StreamReply.UpdateStreamStatus}. */
+    /** Truncates a stream at a cut. Reply: {@link StreamReply.UpdateStreamStatus}, once the data is deleted. */
     record TruncateStream(StreamName stream, StreamCut cut) implements OfStream {}
 
     /**
-     * Answered, when sealed, by {@link StreamReply.UpdateStreamStatus}; INVALID_ARGUMENT while there are prepared transactions.
+     * Seals a stream. Reply: {@link StreamReply.UpdateStreamStatus}, on completion. Fails with INVALID_ARGUMENT if the
+     * stream has prepared transactions.
      */
     record SealStream(StreamName stream) implements OfStream {}
 
-    /** Answered, when the stream is gone, by {@link StreamReply.DeleteStreamStatus}. */
+    /** Deletes a sealed stream. Reply: {@link StreamReply.DeleteStreamStatus}, on completion. */
     record DeleteStream(StreamName stream) implements OfStream {}
 
     /**
-     * Takes one step of a mirror. Answered, when it is in force, by {@link StreamReply.Mirror}; NOT_FOUND without the stream, or
-     * the scope of a new one, ALREADY_EXISTS if a stream that is to begin is not mirrored, FAILED_PRECONDITION if it is not this
-     * mirror's, INVALID_ARGUMENT if the step does not fit the stream.
+     * Applies one mirror step. Reply: {@link StreamReply.Mirror}, once the step has taken effect. Fails with NOT_FOUND
+     * if the stream or the scope of a new stream does not exist, ALREADY_EXISTS if the stream to create exists and is
+     * not mirrored, FAILED_PRECONDITION if the stream does not belong to this mirror, or INVALID_ARGUMENT if the step
+     * is invalid for the stream.
      *
-     * @param mirror its id; those of its writers have the same upper half
+     * @param mirror the mirror ID; the mirror's writer IDs share its upper 64 bits
      */
     record MirrorStream(StreamName stream, UUID mirror, MirrorStep step) implements OfStream {}
 
-    /** Answered by {@link StreamReply.Mirror}; NOT_FOUND without the stream. */
+    /**
+     * Gets a stream's mirroring state. Reply: {@link StreamReply.Mirror}. Fails with NOT_FOUND if the stream does not
+     * exist.
+     */
     record GetMirror(StreamName stream) implements OfStream {}
 
-    /** Answered by {@link StreamReply.Exists}. */
+    /** Checks whether a stream exists. Reply: {@link StreamReply.Exists}. */
     record CheckStreamExists(StreamName stream) implements OfStream {}
 
-    /** Answered by {@link StreamReply.Configuration}; NOT_FOUND if there is no such stream. */
+    /**
+     * Gets a stream's configuration. Reply: {@link StreamReply.Configuration}. Fails with NOT_FOUND if the stream does
+     * not exist.
+     */
     record GetStreamConfiguration(StreamName stream) implements OfStream {}
 
-    /** Lists streams, internal ones too, sorted. Answered by {@link StreamReply.NamePage}; see {@link ListScopes}. */
+    /**
+     * Lists streams in name order, including internal ones. Reply: {@link StreamReply.NamePage}. See {@link ListScopes}
+     * for paging.
+     */
     record ListStreams(String scope, String token, int limit) implements StreamCommand {}
 
-    /** As {@link ListStreams}, of user streams with a tag. */
+    /** Like {@link ListStreams}, but lists only user streams with the given tag. */
     record ListStreamsForTag(String scope, String tag, String token, int limit) implements StreamCommand {}
 
     // ---------------------------------------------------------------------------------------------- segments
 
-    /** A question about the segments of a stream. It fails with INTERNAL while the stream is being created. */
+    /** A query about a stream's segments. Fails with INTERNAL while the stream is being created. */
     sealed interface Query extends OfStream {}
 
-    /** Answered by {@link StreamReply.Segments}, empty if the stream is sealed; NOT_FOUND without the stream. */
+    /**
+     * Gets the current segments. Reply: {@link StreamReply.Segments}, empty if the stream is sealed. Fails with
+     * NOT_FOUND if the stream does not exist.
+     */
     record GetCurrentSegments(StreamName stream) implements Query {}
 
     /**
-     * Answered by {@link StreamReply.Segments}, whose ids all carry {@code epoch}, because transactions of that epoch
-     * write to segments with these names; NOT_FOUND without the stream or the epoch.
+     * Gets the segments of an epoch. Reply: {@link StreamReply.Segments}. All returned IDs carry {@code epoch}, because
+     * transactions in that epoch derive their segment names from them. Fails with NOT_FOUND if the stream or epoch does
+     * not exist.
      */
     record GetEpochSegments(StreamName stream, int epoch) implements Query {}
 
     /**
-     * How the segments have changed in a time, which includes both of its ends. Answered by {@link StreamReply.Epochs};
-     * NOT_FOUND without the stream, INVALID_ARGUMENT if these are more than {@link #MAX_EPOCH_SEGMENTS}.
+     * Gets the epochs within an inclusive time range. Reply: {@link StreamReply.Epochs}. Fails with NOT_FOUND if the
+     * stream does not exist, or INVALID_ARGUMENT if the result exceeds {@link #MAX_EPOCH_SEGMENTS}.
      */
     record GetEpochs(StreamName stream, long fromMillis, long toMillis) implements Query {}
 
-    /** Most segments in an answer about epochs, each counted once for each epoch. */
+    /** Maximum number of segments in a {@link GetEpochs} reply, summed over all epochs. */
     int MAX_EPOCH_SEGMENTS = 50_000;
 
-    /** Where the stream begins. Answered by {@link StreamReply.Cut}; NOT_FOUND without the stream. */
+    /** Gets the head of a stream. Reply: {@link StreamReply.Cut}. Fails with NOT_FOUND if the stream does not exist. */
     record GetHead(StreamName stream) implements Query {}
 
     /**
-     * Segments immediately following one, which may be deleted. Answered by {@link StreamReply.Successors}; NOT_FOUND
-     * without the stream, or if it never had the segment, which may belong to a former stream of that name.
+     * Gets the immediate successors of a segment, even if it has been deleted. Reply: {@link StreamReply.Successors}.
+     * Fails with NOT_FOUND if the stream does not exist or the segment is not in its history, for example because the
+     * stream was recreated.
      */
     record GetSuccessors(StreamName stream, long segmentId) implements Query {}
 
     /**
-     * The segments with data between two cuts, without those that are deleted. Answered by {@link StreamReply.Segments},
-     * sorted by id; NOT_FOUND without the stream, INVALID_ARGUMENT if both cuts are unbounded, unknown segments are
-     * named, or {@code to} lies before {@code from}.
+     * Gets the segments with data between two cuts, excluding deleted segments. Reply: {@link StreamReply.Segments},
+     * sorted by ID. Fails with NOT_FOUND if the stream does not exist, or INVALID_ARGUMENT if both cuts are unbounded,
+     * a cut contains unknown segments, or {@code to} precedes {@code from}.
      */
     record GetSegmentsBetween(StreamName stream, StreamCut from, StreamCut to) implements Query {}
 
-    /** Whether appends can go to a segment. Answered by {@link StreamReply.Valid}; NOT_FOUND without the stream. */
+    /**
+     * Checks whether a segment accepts appends. Reply: {@link StreamReply.Valid}. Fails with NOT_FOUND if the stream
+     * does not exist.
+     */
     record IsSegmentValid(StreamName stream, long segmentId) implements Query {}
 
-    /** Answered by {@link StreamReply.Valid}; NOT_FOUND without the stream. */
+    /** Validates a stream cut. Reply: {@link StreamReply.Valid}. Fails with NOT_FOUND if the stream does not exist. */
     record IsStreamCutValid(StreamName stream, StreamCut cut) implements Query {}
 
-    /** A question about when the data of a stream was written, or where in it. The stream's segments are asked for that. */
+    /** A query about write times or positions in a stream, resolved by calling its segments. */
     sealed interface TimeQuery extends OfStream {}
 
     /**
-     * Where the data begins that was written at a time or later, in whole seconds: never behind such data. If the time is still
-     * to come, that is the present end. Answered by {@link StreamReply.Cut}; NOT_FOUND without the stream.
+     * Gets a cut that precedes all data written at or after a given time, with one-second resolution. A future time
+     * yields the current tail. Reply: {@link StreamReply.Cut}. Fails with NOT_FOUND if the stream does not exist.
      */
     record GetCutAtTime(StreamName stream, long millis) implements TimeQuery {}
 
     /**
-     * When the first byte behind each place of a cut was written. The cut may be any segments of the stream with any offsets.
-     * Answered by {@link StreamReply.Times}; NOT_FOUND without the stream.
+     * Gets the write time of the first byte after each position in a cut. The cut may contain arbitrary segments and
+     * offsets of the stream. Reply: {@link StreamReply.Times}. Fails with NOT_FOUND if the stream does not exist.
      */
     record GetTimesOfCut(StreamName stream, StreamCut cut) implements TimeQuery {}
 
     /**
-     * Where events begin, at the places of a cut or not far behind them. The cut may be any segments of the stream with any offsets.
-     * Answered by {@link StreamReply.Cut}, with the length of a segment if no event is known to begin there, and without segments
-     * that are gone; NOT_FOUND without the stream.
+     * Finds event boundaries at or shortly after the positions in a cut. The cut may contain arbitrary segments and
+     * offsets of the stream. Reply: {@link StreamReply.Cut}, which omits deleted segments and uses the segment length
+     * if no boundary is known. Fails with NOT_FOUND if the stream does not exist.
      */
     record GetEventsFrom(StreamName stream, StreamCut cut) implements TimeQuery {}
 
     // ----------------------------------------------------------------------------------------------- scaling
 
     /**
-     * Replaces segments. Answered by {@link StreamReply.ScaleStarted} when the change is decided; it goes on in the
-     * background.
+     * Replaces segments. Reply: {@link StreamReply.ScaleStarted}, once the request is accepted; scaling continues in
+     * the background.
      *
-     * @param ranges of the new segments; their ids are ignored
+     * @param ranges the key ranges of the new segments; IDs are ignored
      */
     record Scale(StreamName stream, Set<Long> sealedSegments, List<SegmentRange> ranges) implements OfStream {
         public Scale {
@@ -187,71 +212,78 @@ public sealed interface StreamCommand {
         }
     }
 
-    /** Answered by {@link StreamReply.CheckScaleStatus}. */
+    /**
+     * Checks whether the scaling that started in an epoch has completed. Reply: {@link StreamReply.CheckScaleStatus}.
+     */
     record CheckScale(StreamName stream, int epoch) implements OfStream {}
 
     /**
-     * What automatic scaling has done to a stream and why, and what it would do now. Answered by {@link
-     * StreamReply.Scaling}; NOT_FOUND without the stream.
+     * Gets a stream's past auto-scaling decisions and a preview of the next ones, with reasons. Reply:
+     * {@link StreamReply.Scaling}. Fails with NOT_FOUND if the stream does not exist.
      */
     record GetScaling(StreamName stream) implements OfStream {}
 
     // ------------------------------------------------------------------------------------------ transactions
 
     /**
-     * Answered by {@link StreamReply.TransactionCreated}; NOT_FOUND without the stream, INVALID_ARGUMENT if the lease is
-     * out of range or the stream is sealed.
+     * Creates a transaction. Reply: {@link StreamReply.TransactionCreated}. Fails with NOT_FOUND if the stream does not
+     * exist, or INVALID_ARGUMENT if the lease is out of range or the stream is sealed.
      *
      * @param leaseMillis 10,000 to {@link StreamsOptions#leaseMillis}
      */
     record CreateTransaction(StreamName stream, long leaseMillis) implements OfStream {}
 
-    /** Answered by {@link StreamReply.PingStatus}. */
+    /** Renews a transaction's lease. Reply: {@link StreamReply.PingStatus}. */
     record PingTransaction(StreamName stream, UUID transaction, long leaseMillis) implements OfStream {}
 
     /**
-     * Answered by {@link StreamReply.TransactionStatus} when the outcome is decided, before data can be seen.
+     * Commits a transaction. Reply: {@link StreamReply.TransactionStatus}, once the outcome is decided but before the
+     * data is visible.
      *
-     * @param timestamp {@link Long#MIN_VALUE} for none
+     * @param timestamp the writer's timestamp, or {@link Long#MIN_VALUE} for none
      */
     record CommitTransaction(StreamName stream, UUID transaction, String writer, long timestamp) implements OfStream {}
 
-    /** Answered by {@link StreamReply.TransactionStatus} when the outcome is decided. */
+    /** Aborts a transaction. Reply: {@link StreamReply.TransactionStatus}, once the outcome is decided. */
     record AbortTransaction(StreamName stream, UUID transaction) implements OfStream {}
 
     /**
-     * Answered by {@link StreamReply.TransactionState}. While that is COMMITTING, the answer waits for the outcome, but
-     * for about a second at most.
+     * Gets a transaction's state. Reply: {@link StreamReply.TransactionState}. If the transaction is COMMITTING, waits
+     * up to about one second for the outcome.
      */
     record GetTransactionState(StreamName stream, UUID transaction) implements OfStream {}
 
-    /** The latest 500. Answered by {@link StreamReply.CompletedTransactions}, empty without the stream. */
+    /**
+     * Lists the 500 most recently completed transactions. Reply: {@link StreamReply.CompletedTransactions}, empty if
+     * the stream does not exist.
+     */
     record ListCompletedTransactions(StreamName stream) implements OfStream {}
 
     /**
-     * The transactions that have not ended, 500 at a time, the oldest first. Answered by {@link StreamReply.OpenTransactions},
-     * empty without the stream.
+     * Lists transactions in progress, oldest first, in pages of 500. Reply: {@link StreamReply.OpenTransactions}, empty
+     * if the stream does not exist.
      *
-     * @param after lower half of the last id of the answer before; 0 at first
+     * @param after the lower 64 bits of the last ID on the previous page, or 0 for the first page
      */
     record ListOpenTransactions(StreamName stream, long after) implements OfStream {}
 
     /**
-     * Lets an open transaction stay until somebody commits or aborts it. Answered by {@link StreamReply.Accepted}; NOT_FOUND
-     * without the stream, FAILED_PRECONDITION if the transaction is not open or has another preparation.
+     * Prepares a transaction, so that it stays open until explicitly committed or aborted. Reply:
+     * {@link StreamReply.Accepted}. Fails with NOT_FOUND if the stream does not exist, or FAILED_PRECONDITION if the
+     * transaction is not open or has a different preparation.
      *
-     * @param writer for whom {@link CommitTransactions} notes the timestamp; empty for none
+     * @param writer the writer for which {@link CommitTransactions} records the timestamp, or empty for none
      */
     record PrepareTransaction(
             StreamName stream, UUID transaction, Preparation preparation, String writer, long timestamp)
             implements OfStream {}
 
     /**
-     * Commits transactions, all of which have this preparation, by one decision. Answered by {@link
-     * StreamReply.TransactionsCommitted} when that is made, before data can be seen; NOT_FOUND without the stream,
-     * FAILED_PRECONDITION if there is one that cannot be committed: then none is.
+     * Atomically commits transactions that share a preparation. Reply: {@link StreamReply.TransactionsCommitted}, once
+     * the outcome is decided but before the data is visible. Fails with NOT_FOUND if the stream does not exist. If any
+     * transaction cannot be committed, commits none and fails with FAILED_PRECONDITION.
      *
-     * @param transactions in the order in which they are to be seen
+     * @param transactions the transaction IDs, in the order in which they become visible
      */
     record CommitTransactions(StreamName stream, List<UUID> transactions, Preparation preparation) implements OfStream {
         public CommitTransactions {
@@ -260,65 +292,72 @@ public sealed interface StreamCommand {
     }
 
     /**
-     * Aborts transactions that an owner has prepared, some at a time. Answered by {@link StreamReply.TransactionsAborted};
-     * NOT_FOUND without the stream.
+     * Aborts a limited number of an owner's prepared transactions per call. Reply:
+     * {@link StreamReply.TransactionsAborted}. Fails with NOT_FOUND if the stream does not exist.
      */
     record AbortTransactions(StreamName stream, String owner) implements OfStream {}
 
     // ------------------------------------------------------------------------------------------- watermarks
 
-    /** Answered by {@link StreamReply.NoteTimestampStatus}; NOT_FOUND without the stream. */
+    /**
+     * Records a writer's timestamp and position. Reply: {@link StreamReply.NoteTimestampStatus}. Fails with NOT_FOUND
+     * if the stream does not exist.
+     */
     record NoteTimestamp(StreamName stream, String writer, long timestamp, StreamCut position) implements OfStream {}
 
-    /** Answered by {@link StreamReply.RemoveWriterStatus}. */
+    /** Stops a writer from holding back watermarks. Reply: {@link StreamReply.RemoveWriterStatus}. */
     record RemoveWriter(StreamName stream, String writer) implements OfStream {}
 
     // ----------------------------------------------------------------------------------------- reader groups
 
-    /** Answered, with what is stored, by {@link StreamReply.ReaderGroupCreated}. */
+    /** Creates a reader group. Reply: {@link StreamReply.ReaderGroupCreated}, with the stored configuration. */
     record CreateReaderGroup(String scope, String group, ReaderGroupConfiguration configuration)
             implements StreamCommand {}
 
     /**
-     * Keeps a reader group as it is at the source of a mirror, with its id and generation, and without its state stream. A
-     * generation that is not newer has no effect. Answered, with what is stored, by {@link StreamReply.ReaderGroupCreated};
-     * ALREADY_EXISTS if there is a group of that name with another id.
+     * Copies a reader group from a mirror's source, including its ID and generation but not its state stream. Has no
+     * effect unless the generation is newer. Reply: {@link StreamReply.ReaderGroupCreated}, with the stored
+     * configuration. Fails with ALREADY_EXISTS if the group exists with a different ID.
      */
     record MirrorReaderGroup(String scope, String group, ReaderGroupConfiguration configuration)
             implements StreamCommand {}
 
-    /** Answered by {@link StreamReply.ReaderGroup}; NOT_FOUND without the scope. */
+    /**
+     * Gets a reader group's configuration. Reply: {@link StreamReply.ReaderGroup}. Fails with NOT_FOUND if the scope
+     * does not exist.
+     */
     record GetReaderGroup(String scope, String group) implements StreamCommand {}
 
     /**
-     * Answered by {@link StreamReply.ReaderGroupUpdated}.
+     * Updates a reader group. Reply: {@link StreamReply.ReaderGroupUpdated}.
      *
-     * @param configuration carries the id and the generation that must be in force
+     * @param configuration the new configuration, whose ID and generation must match the stored values
      */
     record UpdateReaderGroup(String scope, String group, ReaderGroupConfiguration configuration)
             implements StreamCommand {}
 
-    /** Answered by {@link StreamReply.DeleteReaderGroupStatus}. */
+    /** Deletes a reader group. Reply: {@link StreamReply.DeleteReaderGroupStatus}. */
     record DeleteReaderGroup(String scope, String group, UUID id) implements StreamCommand {}
 
     /**
-     * The reader groups of this partition, over all scopes, sorted. Answered by {@link StreamReply.ReaderGroupNames}.
+     * Lists this partition's reader groups across all scopes, in name order. Reply:
+     * {@link StreamReply.ReaderGroupNames}.
      *
-     * @param limit most names in the answer
+     * @param limit the maximum number of names to return
      */
     record ListReaderGroups(int limit) implements StreamCommand {
-        /** Goes to the partition that is asked about. */
+        /** Returns an empty string: the caller selects the partition. */
         @Override
         public String scope() {
             return "";
         }
     }
 
-    /** Answered by {@link StreamReply.Subscribers}. */
+    /** Lists a stream's subscribers. Reply: {@link StreamReply.Subscribers}. */
     record ListSubscribers(StreamName stream) implements OfStream {}
 
     /**
-     * Says that a reader group no longer needs anything before a cut. Answered by
+     * Reports that a reader group no longer needs the data before a cut. Reply:
      * {@link StreamReply.UpdateSubscriberStatus}.
      *
      * @param subscriber {@code scope/group}
@@ -328,23 +367,28 @@ public sealed interface StreamCommand {
 
     // -------------------------------------------------------------------------------------- key-value tables
 
-    /** Answered by {@link StreamReply.CreateTableStatus}; INVALID_ARGUMENT if the configuration makes no sense. */
+    /**
+     * Creates a key-value table. Reply: {@link StreamReply.CreateTableStatus}. Fails with INVALID_ARGUMENT if the
+     * configuration is invalid.
+     */
     record CreateTable(String scope, String table, TableConfiguration configuration) implements StreamCommand {}
 
-    /** Answered by {@link StreamReply.Table}. */
+    /** Gets a table's configuration. Reply: {@link StreamReply.Table}. */
     record GetTableConfiguration(String scope, String table) implements StreamCommand {}
 
-    /** Answered by {@link StreamReply.Segments}; NOT_FOUND without the table. */
+    /**
+     * Gets a table's segments. Reply: {@link StreamReply.Segments}. Fails with NOT_FOUND if the table does not exist.
+     */
     record GetTableSegments(String scope, String table) implements StreamCommand {}
 
-    /** Answered by {@link StreamReply.NamePage}; see {@link ListScopes}. */
+    /** Lists the tables in a scope. Reply: {@link StreamReply.NamePage}. See {@link ListScopes} for paging. */
     record ListTables(String scope, String token, int limit) implements StreamCommand {}
 
-    /** Answered by {@link StreamReply.DeleteTableStatus}. */
+    /** Deletes a key-value table. Reply: {@link StreamReply.DeleteTableStatus}. */
     record DeleteTable(String scope, String table) implements StreamCommand {}
 
-    // ---------------------------------------------------------------- between partitions and within this one
+    // ------------------------------------------------------------------------------------- internal commands
 
-    /** A command that no client sends. */
+    /** An internal command, never sent by clients. */
     sealed interface Internal extends StreamCommand permits InternalCommand {}
 }

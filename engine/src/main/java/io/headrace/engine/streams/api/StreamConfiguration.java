@@ -7,11 +7,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings that clients choose for a stream.
+ * The client-defined settings of a stream.
  *
- * @param retention null keeps everything
- * @param timestampAggregationTimeoutMillis how long a silent writer still holds back watermarks
- * @param rolloverBytes chunk size of the segments in long-term storage; 0 for the store's default
+ * @param retention the retention policy, or null to retain all data
+ * @param timestampAggregationTimeoutMillis how long an idle writer holds back watermarks
+ * @param rolloverBytes the chunk size in long-term storage, or 0 for the store's default
  */
 public record StreamConfiguration(
         ScalingPolicy scaling,
@@ -20,10 +20,10 @@ public record StreamConfiguration(
         SortedSet<String> tags,
         long rolloverBytes) {
 
-    /** Most tags of a stream. */
+    /** Maximum number of tags per stream. */
     public static final int MAX_TAGS = 127;
 
-    /** Most characters of a tag. */
+    /** Maximum tag length in characters. */
     public static final int MAX_TAG_LENGTH = 255;
 
     public StreamConfiguration {
@@ -34,7 +34,7 @@ public record StreamConfiguration(
         return new StreamConfiguration(scaling, null, 0, Collections.emptySortedSet(), 0);
     }
 
-    /** Whether all settings are within their limits. */
+    /** Returns whether all settings are within their limits. */
     public boolean isValid() {
         return scaling.isValid()
                 && rolloverBytes >= 0

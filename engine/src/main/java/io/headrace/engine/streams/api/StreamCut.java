@@ -7,11 +7,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A position in a whole stream.
+ * A position across all segments of a stream.
  *
- * @param offsets segment id to offset; a negative offset marks a segment that is not reached yet. Empty stands for
- *     "unbounded". In cuts of clients a negative offset means the end of a segment that was read; see
- *     {@code StreamCuts.ofClient}
+ * @param offsets the offsets by segment ID; empty if the cut is unbounded. A negative offset marks a segment that is
+ *     not yet reached. In client-supplied cuts it marks a fully read segment instead; see {@code StreamCuts.ofClient}
  */
 public record StreamCut(SortedMap<Long, Long> offsets) {
 

@@ -3,12 +3,10 @@ package io.headrace.engine.streams.api;
 
 import io.headrace.codecs.name.Names;
 
-/**
- * A stream within its scope. Ordered by scope, then stream.
- */
+/** A scoped stream name. Ordered by scope, then by stream. */
 public record StreamName(String scope, String stream) implements Comparable<StreamName> {
 
-    /** The mark stream, which holds the watermarks of this stream. */
+    /** Returns the name of the mark stream, which holds this stream's watermarks. */
     public StreamName mark() {
         return new StreamName(scope, Names.markStream(stream));
     }
@@ -17,12 +15,12 @@ public record StreamName(String scope, String stream) implements Comparable<Stre
         return Names.isMarkStream(stream);
     }
 
-    /** The stream that holds the state of a reader group. */
+    /** Returns the name of a reader group's state stream. */
     public static StreamName ofReaderGroup(String scope, String group) {
         return new StreamName(scope, Names.readerGroupStream(group));
     }
 
-    /** Whether this is a stream of users, not an internal one. Only streams of users can be found by tag. */
+    /** Returns whether this is a user stream rather than an internal one. Only user streams are indexed by tag. */
     public boolean isUserStream() {
         return !stream.startsWith("_");
     }

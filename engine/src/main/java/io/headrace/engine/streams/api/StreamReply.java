@@ -6,32 +6,29 @@ import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The reply of a {@code streams} partition to a {@link StreamCommand}. Constants of the status types have the names
- * that the Pravega controller's protocol gives them.
- */
+/** A reply to a {@link StreamCommand}. Status constants are named as in the Pravega controller protocol. */
 public sealed interface StreamReply {
 
     // ------------------------------------------------------------------------------------------- any command
 
-    /** Why a command failed. Each code stands for the gRPC status of the same name. */
+    /** Failure codes. Each maps to the gRPC status of the same name. */
     enum Code {
         NOT_FOUND,
         ALREADY_EXISTS,
         INVALID_ARGUMENT,
         FAILED_PRECONDITION,
-        /** Too much is waiting; try again later. */
+        /** A resource limit was reached; retry later. */
         RESOURCE_EXHAUSTED,
-        /** The work goes on, but the caller has waited long enough. */
+        /** The request timed out, but the work in progress continues. */
         DEADLINE_EXCEEDED,
-        /** Not now; try again. */
+        /** A transient failure; retry. */
         INTERNAL
     }
 
     /**
-     * The command failed in a way that its own reply type cannot express.
+     * A failure that the command's regular reply type cannot express.
      *
-     * @param message what was wrong, for people
+     * @param message a human-readable description
      */
     record Failed(Code code, String message) implements StreamReply {}
 
@@ -40,7 +37,7 @@ public sealed interface StreamReply {
         public static final Accepted INSTANCE = new Accepted();
     }
 
-    /** The call was not executed: its workflow has moved on, or its partition has a newer owner. */
+    /** The call was not executed because its workflow has advanced or the calling partition has a newer owner. */
     record Outdated() implements StreamReply {
         public static final Outdated INSTANCE = new Outdated();
     }
@@ -56,10 +53,10 @@ public sealed interface StreamReply {
     }
 
     /**
-     * Part of a sorted list of names.
+     * One page of a sorted list of names.
      *
-     * @param names without the scope; empty if there are no more
-     * @param token asks for the names after these; never empty if {@code names} is not empty
+     * @param names the unscoped names; empty after the last page
+     * @param token the continuation token; non-empty whenever {@code names} is non-empty
      */
     record NamePage(ListStatus status, List<String> names, String token) implements StreamReply {}
 
@@ -89,7 +86,7 @@ public sealed interface StreamReply {
         INVALID_STREAM_NAME
     }
 
-    /** Answers update, truncate and seal. Seal never gets STREAM_SEALED. */
+    /** The reply to update, truncate and seal commands. Sealing never returns STREAM_SEALED. */
     enum UpdateStreamStatus implements StreamReply {
         SUCCESS,
         FAILURE,
@@ -106,10 +103,10 @@ public sealed interface StreamReply {
     }
 
     /**
-     * Whether a stream is mirrored.
+     * The mirroring state of a stream.
      *
-     * @param mirror whose writers alone the stream takes; null if it is released, or never was mirrored
-     * @param epoch the current one
+     * @param mirror the mirror with exclusive write access, or null if the stream was released or never mirrored
+     * @param epoch the current epoch
      */
     record Mirror(@Nullable UUID mirror, int epoch) implements StreamReply {}
 
@@ -119,30 +116,32 @@ public sealed interface StreamReply {
 
     record Segments(List<SegmentRange> segments) implements StreamReply {}
 
-    /** Epochs of a stream. The oldest one, which was current when the time in question began, comes first. */
+    /**
+     * A stream's epochs, oldest first, beginning with the epoch that was current at the start of the requested range.
+     */
     record Epochs(List<PastEpoch> epochs) implements StreamReply {}
 
     /** The segments of an epoch, sorted by key. */
     record PastEpoch(long createdMillis, List<PastSegment> segments) {}
 
-    /** A segment, and when the first epoch with it was created. */
+    /** A segment and the creation time of its first epoch. */
     record PastSegment(SegmentRange segment, long createdMillis) {}
 
     record Cut(StreamCut cut) implements StreamReply {}
 
     /**
-     * When data was written.
+     * The write times for the positions in a cut.
      *
-     * @param millis by segment id; segments without data behind their place are left out
+     * @param millis the times by segment ID; segments with no data after the position are omitted
      */
     record Times(Map<Long, Long> millis) implements StreamReply {}
 
     record Successors(List<Successor> successors) implements StreamReply {}
 
     /**
-     * A segment that follows another one.
+     * A successor segment.
      *
-     * @param predecessors ids of all segments whose end it continues, sorted
+     * @param predecessors the sorted IDs of all its immediate predecessors
      */
     record Successor(SegmentRange segment, List<Long> predecessors) {}
 
@@ -155,9 +154,9 @@ public sealed interface StreamReply {
     }
 
     /**
-     * Answers {@link StreamCommand.Scale}.
+     * The reply to {@link StreamCommand.Scale}.
      *
-     * @param segments the new ones, empty unless STARTED
+     * @param segments the new segments; empty unless STARTED
      * @param epoch the epoch that was current when the command was accepted
      */
     record ScaleStarted(ScaleStatus status, List<SegmentRange> segments, int epoch) implements StreamReply {}
@@ -170,12 +169,12 @@ public sealed interface StreamReply {
     }
 
     /**
-     * How a stream follows its load.
+     * The auto-scaling state of a stream.
      *
-     * @param epoch the current one
-     * @param busy whether scaling has to wait until other work on the stream has ended
-     * @param segments the current ones, sorted by key; empty if the stream is sealed
-     * @param verdicts the latest that had an effect, oldest first
+     * @param epoch the current epoch
+     * @param busy whether other work on the stream currently blocks scaling
+     * @param segments the current segments, sorted by key; empty if the stream is sealed
+     * @param verdicts the most recent decisions that took effect, oldest first
      */
     record Scaling(
             StreamName stream,
@@ -188,11 +187,12 @@ public sealed interface StreamReply {
             implements StreamReply {}
 
     /**
-     * The load of a segment, and what automatic scaling decides about it.
+     * The load and auto-scaling state of a segment.
      *
-     * @param coldUntilMillis until when the segment counts as cold: 0 if it does not, {@link Long#MAX_VALUE} for ever
-     * @param latest verdict on the latest report to this owner of the partition; null if there was none
-     * @param next what would be decided now
+     * @param coldUntilMillis the expiry time of the cold marker: 0 if the segment is not cold, {@link Long#MAX_VALUE}
+     *     for no expiry
+     * @param latest the verdict for the latest report received by this partition owner, or null if none
+     * @param next the decision that would be made now
      */
     record SegmentScaling(
             SegmentRange segment,
@@ -203,13 +203,13 @@ public sealed interface StreamReply {
     // ------------------------------------------------------------------------------------------ transactions
 
     /**
-     * A transaction is open.
+     * A newly created transaction.
      *
-     * @param segments ids carry the transaction's epoch
+     * @param segments the parent segments, with IDs that carry the transaction's epoch
      */
     record TransactionCreated(UUID transaction, List<SegmentRange> segments) implements StreamReply {}
 
-    /** Answers commit and abort. */
+    /** The reply to commit and abort commands. */
     enum TransactionStatus implements StreamReply {
         SUCCESS,
         FAILURE,
@@ -228,7 +228,7 @@ public sealed interface StreamReply {
         UNKNOWN
     }
 
-    /** Constants are stored by ordinal: never reorder them. */
+    /** Transaction lifecycle states. Persisted by ordinal; do not reorder. */
     enum TransactionState implements StreamReply {
         UNKNOWN,
         OPEN,
@@ -239,27 +239,27 @@ public sealed interface StreamReply {
     }
 
     /**
-     * The latest completed transactions.
+     * The most recently completed transactions.
      *
-     * @param transactions id to true if committed, false if aborted
+     * @param transactions the outcomes by ID: true if committed, false if aborted
      */
     record CompletedTransactions(Map<UUID, Boolean> transactions) implements StreamReply {}
 
     /**
-     * Transactions that have not ended.
+     * A page of transactions in progress.
      *
-     * @param transactions the oldest first
-     * @param count how many there are
-     * @param nowMillis the time of the answer, by the same clock as those in it
+     * @param transactions the transactions, oldest first
+     * @param count the total across all pages
+     * @param nowMillis the time of the reply, from the same clock as the transaction times
      */
     record OpenTransactions(List<OpenTransaction> transactions, int count, long nowMillis) implements StreamReply {}
 
     /**
-     * A transaction that has not ended.
+     * A transaction in progress.
      *
-     * @param untilMillis when its lease ends, if it is open and not prepared, and nobody renews that; else 0
-     * @param lastMillis when it ends at the latest, unless it is prepared
-     * @param preparation null unless it is prepared
+     * @param untilMillis the lease expiry time, or 0 if the transaction is prepared or no longer open
+     * @param lastMillis the latest possible expiry time; does not apply to prepared transactions
+     * @param preparation null unless the transaction is prepared
      */
     record OpenTransaction(
             UUID id,
@@ -270,16 +270,17 @@ public sealed interface StreamReply {
             @Nullable Preparation preparation) {}
 
     /**
-     * Whether the given transactions are committed.
+     * The reply to {@link StreamCommand.CommitTransactions}.
      *
-     * @param committed false if the owner has used the number before, for others or so long ago that their outcome is forgotten
+     * @param committed false if the owner has already used the commit number, either for other transactions or so long
+     *     ago that the outcomes have expired
      */
     record TransactionsCommitted(boolean committed) implements StreamReply {}
 
     /**
-     * Some transactions are aborted.
+     * The reply to {@link StreamCommand.AbortTransactions}.
      *
-     * @param left how many the owner still has
+     * @param left the number of prepared transactions that the owner still has
      */
     record TransactionsAborted(int left) implements StreamReply {}
 
@@ -309,9 +310,9 @@ public sealed interface StreamReply {
     }
 
     /**
-     * Answers {@link StreamCommand.CreateReaderGroup}.
+     * The reply to {@link StreamCommand.CreateReaderGroup}.
      *
-     * @param configuration what is stored; null unless SUCCESS
+     * @param configuration the stored configuration; null unless SUCCESS
      */
     record ReaderGroupCreated(
             CreateReaderGroupStatus status, @Nullable ReaderGroupConfiguration configuration) implements StreamReply {}
@@ -331,10 +332,10 @@ public sealed interface StreamReply {
             implements StreamReply {}
 
     /**
-     * Reader groups of a partition.
+     * The reader groups of a partition.
      *
-     * @param names the first of them, as {@code scope/group}
-     * @param count how many there are
+     * @param names the names as {@code scope/group}, up to the requested limit
+     * @param count the total number of groups
      */
     record ReaderGroupNames(List<String> names, int count) implements StreamReply {}
 
@@ -346,9 +347,9 @@ public sealed interface StreamReply {
     }
 
     /**
-     * Answers {@link StreamCommand.UpdateReaderGroup}.
+     * The reply to {@link StreamCommand.UpdateReaderGroup}.
      *
-     * @param generation the new one, 0 unless SUCCESS
+     * @param generation the new generation; 0 unless SUCCESS
      */
     record ReaderGroupUpdated(UpdateReaderGroupStatus status, long generation) implements StreamReply {}
 
@@ -367,8 +368,8 @@ public sealed interface StreamReply {
     /**
      * The subscribers of a stream.
      *
-     * @param subscribers {@code scope/group}, sorted
-     * @param released up to where each of them does not need the stream, in the same order
+     * @param subscribers the sorted names as {@code scope/group}
+     * @param released the cut up to which each subscriber has released data, in the same order
      */
     record Subscribers(SubscribersStatus status, List<String> subscribers, List<StreamCut> released)
             implements StreamReply {}

@@ -4,21 +4,20 @@ package io.headrace.engine.streams.api;
 import io.headrace.codecs.name.Slots;
 
 /**
- * Settings of a {@code streams} partition.
+ * The settings of a {@code streams} partition.
  *
- * @param partition number of this one, from 0
- * @param partitions number of all in the cluster; never changes
- * @param waitMillis how long a caller waits for work to be done before it is told to come again
- * @param callMillis how long a call to another partition may take before it is repeated
- * @param maxRuns steps of unfinished work that run at a time, for each rank of work; steps that have to repeat a call
- *     do not count
- * @param retentionMillis time between two samples of a stream with a retention policy
- * @param watermarkMillis time between two watermarks of a stream whose writers note times
- * @param transactionMillis the longest that a transaction may be open, however often it is pinged
- * @param leaseMillis the longest lease of a transaction, at least 10,000
- * @param completedMillis how long the outcome of a transaction is remembered at most
- * @param scaling thresholds of automatic scaling
- * @param heapBytes heap that the state may take, roughly, at least 1; nothing new is created from four fifths of it on
+ * @param partition the zero-based partition index
+ * @param partitions the number of {@code streams} partitions in the cluster; never changes
+ * @param waitMillis the timeout for callers waiting for work to complete
+ * @param callMillis the timeout after which a call to another partition is retried
+ * @param maxRuns the maximum number of concurrent workflow steps per rank, excluding steps that are retrying a call
+ * @param retentionMillis the sampling interval for streams with a retention policy
+ * @param watermarkMillis the watermark interval for streams whose writers report timestamps
+ * @param transactionMillis the maximum lifetime of a transaction, regardless of pings
+ * @param leaseMillis the maximum transaction lease, at least 10,000
+ * @param completedMillis the maximum retention time for transaction outcomes
+ * @param scaling the auto-scaling thresholds
+ * @param heapBytes the approximate heap limit for the state, at least 1; new resources are rejected at 80% of the limit
  */
 public record StreamsOptions(
         int partition,
@@ -36,10 +35,11 @@ public record StreamsOptions(
 
     public StreamsOptions {
         if (partition < 0 || partition >= partitions) {
-            throw new IllegalArgumentException("partition " + partition + " of " + partitions);
+            throw new IllegalArgumentException(
+                    "partition must be between 0 and " + (partitions - 1) + ", got " + partition);
         }
         if (heapBytes < 1) {
-            throw new IllegalArgumentException("heapBytes must be at least 1, not " + heapBytes);
+            throw new IllegalArgumentException("heapBytes must be at least 1, got " + heapBytes);
         }
     }
 
@@ -104,7 +104,10 @@ public record StreamsOptions(
                 heap);
     }
 
-    /** Whether a scope belongs to this partition. Slots are distributed evenly; callers are routed by the same rule. */
+    /**
+     * Returns whether a scope belongs to this partition. Slots are distributed evenly, and requests are routed by the
+     * same rule.
+     */
     public boolean has(String scope) {
         return Slots.ofScope(scope) * partitions / Slots.COUNT == partition;
     }

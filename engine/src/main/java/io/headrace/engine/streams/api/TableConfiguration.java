@@ -2,12 +2,12 @@
 package io.headrace.engine.streams.api;
 
 /**
- * A key-value table's fixed properties.
+ * The immutable properties of a key-value table.
  *
- * @param partitions number of table segments, at least 1
- * @param primaryKeyLength bytes, at least 1
- * @param secondaryKeyLength bytes, at least 0
- * @param rolloverBytes 0 for the store's default
+ * @param partitions the number of table segments, at least 1
+ * @param primaryKeyLength the primary key length in bytes, at least 1
+ * @param secondaryKeyLength the secondary key length in bytes, at least 0
+ * @param rolloverBytes the rollover size, or 0 for the store's default
  */
 public record TableConfiguration(int partitions, int primaryKeyLength, int secondaryKeyLength, long rolloverBytes) {
 

@@ -4,11 +4,11 @@ package io.headrace.engine.streams.api;
 import io.headrace.engine.segments.Load;
 
 /**
- * A decision of automatic scaling, with the data that it was based on.
+ * An auto-scaling decision and its inputs.
  *
- * @param atMillis when it was made
- * @param epoch the epoch that was current then
+ * @param atMillis the time of the decision
+ * @param epoch the current epoch at that time
  * @param segmentId the segment whose load was reported
- * @param targetRate of the policy, in the unit of the load
+ * @param targetRate the policy's target rate, in the same unit as the load
  */
 public record Verdict(long atMillis, int epoch, long segmentId, int targetRate, Load load, Decision decision) {}

@@ -8,17 +8,17 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The position of a cut for one routing key. This is an offset in the segment that is being read there or, if the cut
- * only names segments that are not reached yet, the beginning of the first of them. The segments that serve a key one
- * after the other have ascending ids, so positions are ordered by id, then offset.
+ * The position of a cut for one routing key: an offset in the segment being read or, if the cut has only unreached
+ * segments for the key, the start of the first one. Successive segments for a key have ascending IDs, so positions are
+ * ordered by ID, then by offset.
  *
- * @param offset -1 in front of a segment that is not reached
+ * @param offset the offset, or -1 for an unreached segment
  */
 public record CutPosition(long segment, long offset) implements Comparable<CutPosition> {
-    /** For keys that the cut does not cover. */
+    /** The position of keys that the cut does not cover. */
     public static final CutPosition UNKNOWN = new CutPosition(-1, -1);
 
-    /** The position of each key. All segments of the cut must be in the history. */
+    /** Returns the position of every key. All segments in the cut must be in the history. */
     public static KeySpace<CutPosition> all(EpochGraph graph, StreamCut cut) {
         List<CutPosition> positions = new ArrayList<>(cut.offsets().size());
         cut.offsets().forEach((id, offset) -> positions.add(new CutPosition(id, Math.max(-1, offset))));

@@ -8,12 +8,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments that together served a stream's whole key space for some time.
+ * The set of segments that covers a stream's key space during one period.
  *
- * @param number consecutive from 0
- * @param reference the epoch whose segments it duplicates; its own number if none
- * @param createdMillis above that of the epoch before
- * @param segments sorted by key; they cover [0, 1) without overlap
+ * @param number the epoch number, consecutive from 0
+ * @param reference the epoch that this one duplicates, or its own number if it is not a duplicate
+ * @param createdMillis the creation time, strictly later than that of the previous epoch
+ * @param segments the segments, sorted by key and covering [0, 1) without overlap
  */
 public record Epoch(int number, int reference, long createdMillis, List<SegmentRange> segments) {
 
@@ -37,7 +37,10 @@ public record Epoch(int number, int reference, long createdMillis, List<SegmentR
         return null;
     }
 
-    /** The segments as transactions of {@code epoch} name them: the ids carry that epoch, whichever epoch created them. */
+    /**
+     * Returns the segments with {@code epoch} instead of the creation epoch in their IDs, as used by transactions in
+     * that epoch.
+     */
     public List<SegmentRange> renumbered(int epoch) {
         return segments.stream()
                 .map(s -> new SegmentRange(SegmentName.id(epoch, SegmentName.numberOf(s.id())), s.low(), s.high()))

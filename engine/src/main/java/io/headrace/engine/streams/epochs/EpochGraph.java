@@ -13,11 +13,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream's history: which segments followed which. Grows by one epoch at a time and forgets nothing as long as the
- * stream exists, so that readers find their way out of segments that were deleted long ago.
+ * The segment history of a stream. Epochs are retained for the lifetime of the stream, so that readers can find the
+ * successors of long-deleted segments.
  *
- * <p>No edges are stored: the successors of a segment are the overlapping ones of the first epoch without it, its
- * predecessors those of the last epoch before its creation.
+ * <p>Edges are not stored. A segment's successors are the overlapping segments in the first epoch without it; its
+ * predecessors are the overlapping segments in the epoch before its creation.
  */
 public final class EpochGraph {
     private final List<Epoch> epochs = new ArrayList<>();
@@ -27,7 +27,7 @@ public final class EpochGraph {
 
     public void add(Epoch epoch) {
         if (epoch.number() != epochs.size()) {
-            throw new IllegalStateException("epoch " + epoch.number() + " does not follow " + (epochs.size() - 1));
+            throw new IllegalStateException("expected epoch " + epochs.size() + ", got " + epoch.number());
         }
         List<SegmentRange> shared = new ArrayList<>(epoch.segments().size());
         Set<Long> ids = new HashSet<>();
@@ -47,7 +47,7 @@ public final class EpochGraph {
         epochs.add(new Epoch(epoch.number(), epoch.reference(), epoch.createdMillis(), shared));
     }
 
-    /** Number of epochs, also those that are stored but not current yet. */
+    /** Returns the number of epochs, including those that are logged but not yet current. */
     public int size() {
         return epochs.size();
     }
@@ -64,7 +64,9 @@ public final class EpochGraph {
         return epochs.get(epochs.size() - 1);
     }
 
-    /** Number of the newest epoch that was there at a time; 0 if there was none yet. */
+    /**
+     * Returns the number of the latest epoch created at or before the given time, or 0 if the time precedes all epochs.
+     */
     public int epochAt(long millis) {
         int number = epochs.size() - 1;
         while (number > 0 && epochs.get(number).createdMillis() > millis) {
@@ -77,7 +79,7 @@ public final class EpochGraph {
         return epochs;
     }
 
-    /** Highest segment number ever used. */
+    /** Returns the highest segment number ever used. */
     public int highestNumber() {
         return highestNumber;
     }
@@ -87,39 +89,42 @@ public final class EpochGraph {
         return segments.get(segmentId);
     }
 
-    /** The segment of an id that is known to exist. */
+    /** Returns the segment with the given ID, which must exist. */
     public SegmentRange segment(long segmentId) {
         SegmentRange segment = segments.get(segmentId);
         if (segment == null) {
-            throw new IllegalArgumentException("no segment " + segmentId);
+            throw new IllegalArgumentException("unknown segment " + segmentId);
         }
         return segment;
     }
 
-    /** First epoch without the segment, or {@link Integer#MAX_VALUE} if there is none. */
+    /**
+     * Returns the first epoch that no longer contains the segment, or {@link Integer#MAX_VALUE} if the segment has not
+     * been replaced.
+     */
     public int sealedIn(long segmentId) {
         return sealedIn.getOrDefault(segmentId, Integer.MAX_VALUE);
     }
 
-    /** First epoch with the segment. */
+    /** Returns the epoch in which the segment was created. */
     public static int createdIn(long segmentId) {
         return SegmentName.epochOf(segmentId);
     }
 
-    /** Empty if the segment has none. It must be in the history. */
+    /** Returns a segment's immediate successors, if any. The segment must be in the history. */
     public List<SegmentRange> successors(long segmentId) {
         SegmentRange segment = segment(segmentId);
         Integer sealed = sealedIn.get(segmentId);
         return sealed == null ? List.of() : overlapping(epochs.get(sealed), segment);
     }
 
-    /** Empty for segments of epoch 0. */
+    /** Returns a segment's immediate predecessors; empty for segments created in epoch 0. */
     public List<SegmentRange> predecessors(SegmentRange segment) {
         int created = createdIn(segment.id());
         return created == 0 ? List.of() : overlapping(epochs.get(created - 1), segment);
     }
 
-    /** All segments of all epochs from one to another, each once, sorted by id. */
+    /** Returns the distinct segments in an inclusive epoch range, sorted by ID. */
     public List<SegmentRange> segmentsOf(int fromEpoch, int toEpoch) {
         Map<Long, SegmentRange> found = new HashMap<>();
         for (int e = fromEpoch; e <= toEpoch; e++) {

@@ -12,22 +12,22 @@ import java.util.TreeSet;
 import java.util.function.BiFunction;
 
 /**
- * A value for each point of the key space [0, 1): the last that was painted there.
+ * Maps each point in the key space [0, 1) to the value last assigned to it.
  *
- * @param <V> compared by {@code equals}
+ * @param <V> the value type, compared with {@code equals}
  */
 public final class KeySpace<V> {
-    /** Values by the point where they start. Each reaches to the next start, or to 1. */
+    /** Values by range start. Each range extends to the next start, or to 1. */
     private final NavigableMap<Double, V> starts = new TreeMap<>();
 
     private final V ground;
 
-    /** @param ground the value of all points at first */
+    /** Creates a key space that maps all points to {@code ground}. */
     public KeySpace(V ground) {
         this.ground = ground;
     }
 
-    /** @param high above {@code low} */
+    /** Assigns a value to the non-empty range [low, high). */
     void paint(double low, double high, V value) {
         V behind = at(high);
         starts.subMap(low, true, high, false).clear();
@@ -42,7 +42,7 @@ public final class KeySpace<V> {
         return entry == null ? ground : entry.getValue();
     }
 
-    /** The values from one point to another, in order; a value may come more than once. */
+    /** Returns the values in [low, high) in key order, possibly with duplicates. */
     public List<V> values(double low, double high) {
         List<V> values = new ArrayList<>();
         values.add(at(low));
@@ -51,7 +51,7 @@ public final class KeySpace<V> {
         return values;
     }
 
-    /** Combines two spaces: the function gives the value of each point from the two values there. */
+    /** Combines two key spaces by applying the function to their values at each point. */
     public <W, R> KeySpace<R> with(KeySpace<W> other, BiFunction<V, W, R> function) {
         KeySpace<R> result = new KeySpace<>(function.apply(ground, other.ground));
         NavigableSet<Double> all = new TreeSet<>(starts.keySet());

@@ -8,14 +8,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lower bound of several cuts: for each routing key, the {@link CutPosition} of the cut that is furthest behind. The
- * result is a cut again, so it has one offset for all keys of a segment: the lowest. A pure function.
+ * Computes the lower bound of several cuts: the earliest {@link CutPosition} for each routing key. The result is itself
+ * a cut, so each segment gets the lowest offset among its keys. A pure function.
  */
 public final class LowerBound {
 
     private LowerBound() {}
 
-    /** The bound of the cuts, which must be valid in this history; null if there are none. */
+    /** Returns the lower bound, or null if {@code cuts} is empty. All cuts must be valid in the given history. */
     public static @Nullable StreamCut of(EpochGraph graph, Collection<StreamCut> cuts) {
         KeySpace<CutPosition> lowest = null;
         for (StreamCut cut : cuts) {
@@ -25,7 +25,7 @@ public final class LowerBound {
         if (lowest == null) {
             return null;
         }
-        // Keys that one of the cuts does not cover count as not read at all.
+        // Treat keys that a cut does not cover as entirely unread.
         KeySpace<CutPosition> beginning = CutPosition.all(graph, StreamCuts.beginning(graph));
         lowest = lowest.with(beginning, (position, first) -> position.equals(CutPosition.UNKNOWN) ? first : position);
         Map<Long, Long> offsets = new TreeMap<>();

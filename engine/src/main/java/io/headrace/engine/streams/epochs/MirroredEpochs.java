@@ -12,16 +12,19 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Makes epochs of what the source of a mirror has told. Pure functions; what cannot be is an {@link IllegalArgumentException}. */
+/**
+ * Builds epochs from the history reported by a mirror's source. All methods are pure functions and throw
+ * {@link IllegalArgumentException} for inconsistent input.
+ */
 public final class MirroredEpochs {
     private static final List<SegmentRange> KEY_SPACE = List.of(SegmentRange.withoutId(0, 1));
 
     private MirroredEpochs() {}
 
-    /** The epochs from 0 on. */
+    /** Builds all epochs, starting at 0. */
     public static List<Epoch> history(List<Advance> steps) {
         if (steps.isEmpty()) {
-            throw new IllegalArgumentException("a history has one epoch at least");
+            throw new IllegalArgumentException("history must contain at least one epoch");
         }
         List<Epoch> epochs = new ArrayList<>(steps.size());
         Epoch last = null;
@@ -33,22 +36,22 @@ public final class MirroredEpochs {
     }
 
     /**
-     * The epoch that follows another one.
+     * Builds the next epoch.
      *
-     * @param former null for epoch 0
+     * @param former the preceding epoch, or null for epoch 0
      */
     public static Epoch next(@Nullable Epoch former, Advance step) {
         int number = former == null ? 0 : former.number() + 1;
         if (step.epoch() != number) {
-            throw new IllegalArgumentException("the next epoch is " + number + ", not " + step.epoch());
+            throw new IllegalArgumentException("expected epoch " + number + ", got " + step.epoch());
         }
         List<SegmentRange> segments = aligned(former == null ? KEY_SPACE : former.segments(), step);
         Set<Long> ids = new HashSet<>();
         for (SegmentRange segment : segments) {
             boolean isOld = former != null && former.contains(segment.id());
             if (!ids.add(segment.id()) || (!isOld && EpochGraph.createdIn(segment.id()) != number)) {
-                throw new IllegalArgumentException("segment " + segment.id() + " cannot be in epoch " + number
-                        + ": it was not in the one before, and" + " is not new, or is there twice");
+                throw new IllegalArgumentException("invalid segment " + segment.id() + " in epoch " + number
+                        + ": segments must be unique and either new or part of the previous epoch");
             }
         }
         long created =
@@ -56,10 +59,10 @@ public final class MirroredEpochs {
         return new Epoch(number, number, created, segments);
     }
 
-    /** The segments sorted by key, with exactly the same bounds where they meet, although the source may have rounded. */
+    /** Returns the segments sorted by key, with adjacent bounds aligned to remove the source's rounding errors. */
     private static List<SegmentRange> aligned(List<SegmentRange> former, Advance step) {
         if (step.segments().isEmpty() || step.segments().size() > ScalingPolicy.MAX_SEGMENTS) {
-            throw new IllegalArgumentException("an epoch has 1 to " + ScalingPolicy.MAX_SEGMENTS + " segments, not "
+            throw new IllegalArgumentException("epoch must have 1 to " + ScalingPolicy.MAX_SEGMENTS + " segments, got "
                     + step.segments().size());
         }
         List<SegmentRange> bounds = Transition.aligned(former, step.segments());
@@ -74,19 +77,20 @@ public final class MirroredEpochs {
         double covered = 0;
         for (SegmentRange segment : segments) {
             if (segment.low() != covered || !(segment.high() > covered)) {
-                throw new IllegalArgumentException("the segments of epoch " + step.epoch()
-                        + " do not cover each key once: one begins at " + segment.low() + ", not at " + covered);
+                throw new IllegalArgumentException(
+                        "segments of epoch " + step.epoch() + " must cover each key exactly once: a range starts at "
+                                + segment.low() + ", expected " + covered);
             }
             covered = segment.high();
         }
         if (covered != 1) {
             throw new IllegalArgumentException(
-                    "the segments of epoch " + step.epoch() + " end at " + covered + ", not at 1");
+                    "key ranges of epoch " + step.epoch() + " must end at 1, got " + covered);
         }
         return segments;
     }
 
-    /** How one epoch becomes the next. */
+    /** Returns the transition between two consecutive epochs. */
     public static Transition transition(Epoch from, Epoch to) {
         Set<Long> sealed = new TreeSet<>();
         from.segments().stream().filter(s -> !to.contains(s.id())).forEach(s -> sealed.add(s.id()));

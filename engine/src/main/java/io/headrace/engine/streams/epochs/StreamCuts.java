@@ -16,7 +16,7 @@ import java.util.TreeMap;
 /** Validates, compares and measures stream cuts. Pure functions of a stream's history. */
 public final class StreamCuts {
 
-    /** Where one cut lies relative to another. */
+    /** The position of one cut relative to another. */
     public enum Order {
         BEFORE,
         EQUAL_OR_AFTER,
@@ -24,21 +24,21 @@ public final class StreamCuts {
     }
 
     /**
-     * The epochs that a cut touches. For each of its segments this is the last epoch that contains it, but no later one
-     * than that which created the newest of them.
+     * The range of epochs that a cut spans. Each segment contributes the last epoch that contains it, capped at the
+     * creation epoch of the cut's newest segment.
      *
-     * @param low smallest of them
-     * @param high largest of them
+     * @param low the lowest epoch
+     * @param high the highest epoch
      */
     public record Span(int low, int high) {}
 
     private StreamCuts() {}
 
     /**
-     * Translates the cut of a client. There a negative offset means the end of a segment that was read; here it means a
-     * segment that is not reached yet. So it is replaced by the final length of the segment, where that is known.
+     * Converts a client-supplied cut. A negative offset marks a fully read segment for clients but an unreached segment
+     * internally, so it is replaced with the segment's final length if known.
      *
-     * @param sealedSizes final lengths as far as they are known
+     * @param sealedSizes the known final lengths by segment ID
      */
     public static StreamCut ofClient(Map<Long, Long> sealedSizes, StreamCut cut) {
         TreeMap<Long, Long> offsets = new TreeMap<>(cut.offsets());
@@ -46,12 +46,12 @@ public final class StreamCuts {
         return new StreamCut(offsets);
     }
 
-    /** Whether all segments of a cut exist. */
+    /** Returns whether all segments in a cut are in the history. */
     public static boolean isKnown(EpochGraph graph, StreamCut cut) {
         return cut.offsets().keySet().stream().allMatch(id -> graph.find(id) != null);
     }
 
-    /** Whether a cut describes one position for each routing key, and only positions that a reader could be at. */
+    /** Returns whether a cut defines exactly one position for each routing key and is reachable by a reader. */
     public static boolean isValid(EpochGraph graph, StreamCut cut) {
         if (cut.isUnbounded() || !isKnown(graph, cut)) {
             return false;
@@ -89,7 +89,7 @@ public final class StreamCuts {
         return gaps.isEmpty() || gapsAreRead(graph, cut, present, gaps);
     }
 
-    /** Whether all segments before the future ones in the gaps can have been read to their ends. */
+    /** Returns whether all predecessors of the unreached segments in the gaps could have been fully read. */
     private static boolean gapsAreRead(
             EpochGraph graph, StreamCut cut, List<SegmentRange> present, List<SegmentRange> gaps) {
         int oldest = cut.offsets().keySet().stream()
@@ -129,8 +129,7 @@ public final class StreamCuts {
     }
 
     /**
-     * Where {@code one} lies relative to {@code two}, for the routing keys that both cover. All segments must be in the
-     * history.
+     * Compares {@code one} with {@code two} over the routing keys that both cover. All segments must be in the history.
      */
     public static Order compare(EpochGraph graph, StreamCut one, StreamCut two) {
         List<Integer> orders = CutPosition.all(graph, one)
@@ -148,7 +147,7 @@ public final class StreamCuts {
         return one.equals(CutPosition.UNKNOWN) || two.equals(CutPosition.UNKNOWN) ? 0 : one.compareTo(two);
     }
 
-    /** The epochs that a cut touches. The cut must be bounded, and its segments must be in the history. */
+    /** Returns the epochs that a cut spans. The cut must be bounded, and its segments must be in the history. */
     public static Span span(EpochGraph graph, StreamCut cut) {
         int newest = 0;
         for (long id : cut.offsets().keySet()) {
@@ -164,12 +163,12 @@ public final class StreamCuts {
         return new Span(low, high);
     }
 
-    /** The cut at the very beginning. */
+    /** Returns the cut at the start of epoch 0. */
     public static StreamCut beginning(EpochGraph graph) {
         return cutOf(graph.epoch(0), 0);
     }
 
-    /** All segments of an epoch at one offset. */
+    /** Returns a cut with the same offset for every segment in an epoch. */
     public static StreamCut cutOf(Epoch epoch, long offset) {
         TreeMap<Long, Long> offsets = new TreeMap<>();
         epoch.segments().forEach(s -> offsets.put(s.id(), offset));
@@ -177,8 +176,8 @@ public final class StreamCuts {
     }
 
     /**
-     * Segments that a reader touches on its way from one cut to another, sorted by id. The second must not lie before
-     * the first for any routing key.
+     * Returns the segments that a reader visits between two cuts, sorted by ID. {@code to} must not precede
+     * {@code from} for any routing key.
      */
     public static List<SegmentRange> segmentsBetween(EpochGraph graph, StreamCut from, StreamCut to) {
         KeySpace<CutPosition> start = CutPosition.all(graph, from);
@@ -186,7 +185,7 @@ public final class StreamCuts {
         List<SegmentRange> between = new ArrayList<>();
         for (SegmentRange s :
                 graph.segmentsOf(span(graph, from).low(), span(graph, to).high())) {
-            // At the start none of its keys has gone past the segment, and at the end all of them have reached it.
+            // Include the segment if no key is past it in the start cut and every key has reached it in the end cut.
             if (start.values(s.low(), s.high()).stream().allMatch(p -> p.segment() <= s.id())
                     && end.values(s.low(), s.high()).stream()
                             .allMatch(p -> p.segment() >= s.id() || p.equals(CutPosition.UNKNOWN))) {
@@ -197,9 +196,9 @@ public final class StreamCuts {
     }
 
     /**
-     * Bytes between two cuts.
+     * Returns the number of bytes between two cuts.
      *
-     * @param sealedSizes final lengths as far as they are known
+     * @param sealedSizes the known final lengths by segment ID
      */
     public static long size(EpochGraph graph, Map<Long, Long> sealedSizes, StreamCut from, StreamCut to) {
         long size = 0;

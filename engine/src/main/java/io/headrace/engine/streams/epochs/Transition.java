@@ -14,28 +14,28 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A decided replacement of segments: the step from one epoch to the next.
+ * An accepted segment replacement that leads from one epoch to the next.
  *
- * @param epoch number of the epoch that ends
- * @param sealed ids of the segments that end with it, sorted
- * @param created the segments that take their place, in the order in which they were asked for
+ * @param epoch the number of the outgoing epoch
+ * @param sealed the sorted IDs of the segments to seal
+ * @param created the replacement segments, in request order
  */
 public record Transition(int epoch, List<Long> sealed, List<SegmentRange> created) {
-    /** Bounds of ranges that differ by less are the same one, which was computed in different ways. */
+    /** Tolerance for floating-point rounding: range bounds closer than this are considered equal. */
     private static final double ROUNDING = 1e-9;
 
-    /** What is wrong with a request to scale. */
+    /** The result of validating a scale request. */
     public enum Fault {
         NONE,
-        /** A segment to seal is not current, or too few segments would be left. */
+        /** A segment to seal is not current, or too few segments would remain. */
         PRECONDITION,
-        /** The ranges do not cover exactly what the sealed segments cover, or there would be too many segments. */
+        /** The new ranges do not exactly cover the sealed segments, or there would be too many segments. */
         INPUT
     }
 
     /**
-     * Ranges as a client has computed them, with the exact bounds of the segments that they are to replace. Thus no key lies
-     * between two segments, or in both. Ranges narrower than what rounding explains are meant as they are.
+     * Snaps client-computed ranges to the exact bounds of the replaced segments, to avoid gaps and overlaps. Returns
+     * the input unchanged if a range is narrower than the rounding tolerance.
      */
     public static List<SegmentRange> aligned(Collection<SegmentRange> replaced, List<SegmentRange> ranges) {
         NavigableSet<Double> bounds = new TreeSet<>();
@@ -61,7 +61,7 @@ public record Transition(int epoch, List<Long> sealed, List<SegmentRange> create
         return bound;
     }
 
-    /** Checks a request to scale, with aligned ranges, against the current epoch. */
+    /** Validates a scale request against the current epoch. The ranges must already be aligned. */
     public static Fault validate(Epoch epoch, Set<Long> sealed, List<SegmentRange> ranges, int minSegments) {
         if (!sealed.stream().allMatch(epoch::contains)) {
             return Fault.PRECONDITION;
@@ -88,7 +88,7 @@ public record Transition(int epoch, List<Long> sealed, List<SegmentRange> create
         return count < minSegments ? Fault.PRECONDITION : Fault.NONE;
     }
 
-    /** Gives the new segments their ids; the request must be valid. */
+    /** Creates the transition for a valid request, assigning IDs to the new segments. */
     public static Transition of(Epoch epoch, Set<Long> sealed, List<SegmentRange> ranges) {
         int number = maxNumber(epoch);
         List<SegmentRange> created = new ArrayList<>(ranges.size());
@@ -99,19 +99,19 @@ public record Transition(int epoch, List<Long> sealed, List<SegmentRange> create
         return new Transition(epoch.number(), List.copyOf(new TreeSet<>(sealed)), created);
     }
 
-    /** Replaces all segments of an epoch by equal ranges. */
+    /** Creates a transition that replaces all segments of an epoch with equal ranges. */
     public static Transition resplit(Epoch epoch, int count) {
         Set<Long> all = new TreeSet<>();
         epoch.segments().forEach(s -> all.add(s.id()));
         return of(epoch, all, aligned(epoch.segments(), equalRanges(count)));
     }
 
-    /** The key space in equal parts, as ranges without ids. */
+    /** Divides the key space into equal ranges without IDs. */
     public static List<SegmentRange> equalRanges(int count) {
         return split(SegmentRange.withoutId(0, 1), count);
     }
 
-    /** A range in equal parts that join without gaps. */
+    /** Divides a range into equal, contiguous parts. */
     public static List<SegmentRange> split(SegmentRange range, int count) {
         double width = range.high() - range.low();
         List<SegmentRange> parts = new ArrayList<>(count);
@@ -123,7 +123,7 @@ public record Transition(int epoch, List<Long> sealed, List<SegmentRange> create
         return parts;
     }
 
-    /** Whether this is the outcome of a request to replace these segments by these ranges. */
+    /** Returns whether this transition matches the given scale request. */
     public boolean answers(Set<Long> wantedSealed, List<SegmentRange> ranges) {
         if (!new HashSet<>(sealed).equals(wantedSealed) || ranges.size() != created.size()) {
             return false;
@@ -137,7 +137,7 @@ public record Transition(int epoch, List<Long> sealed, List<SegmentRange> create
         return true;
     }
 
-    /** The next epoch. */
+    /** Returns the epoch that results from this transition. */
     public Epoch apply(Epoch from, long nowMillis) {
         Set<Long> gone = new HashSet<>(sealed);
         List<SegmentRange> segments = new ArrayList<>(created);
@@ -159,7 +159,7 @@ public record Transition(int epoch, List<Long> sealed, List<SegmentRange> create
                 .toList();
     }
 
-    /** The union of ranges that are sorted by key and do not overlap. */
+    /** Returns the union of sorted, non-overlapping ranges. */
     private static List<SegmentRange> merged(List<SegmentRange> ranges) {
         List<SegmentRange> union = new ArrayList<>();
         double low = ranges.get(0).low();

@@ -8,11 +8,12 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The upper bound of several positions: a position that is not before any of them for any routing key. A pure function.
+ * Computes the upper bound of several positions: a position at or after all of them for every routing key. A pure
+ * function.
  *
- * <p>For each segment the largest offset counts. A segment that overlaps a later one is dropped, since all of it lies
- * before that one. Keys that are then not covered get the beginnings of segments of the newest epoch among the
- * positions, which lie after everything that was dropped there.
+ * <p>Each segment gets its largest offset. A segment that overlaps a later one is dropped, because all its data
+ * precedes the later segment. Any uncovered keys are mapped to the start of the segments in the newest referenced
+ * epoch, which follow all dropped segments.
  */
 public final class UpperBound {
     private static final Long NOTHING = -1L;
@@ -20,8 +21,8 @@ public final class UpperBound {
     private UpperBound() {}
 
     /**
-     * The bound, which covers each routing key once. Segments that are not in the history are ignored. Negative
-     * offsets, of segments that nothing was written to, count as 0.
+     * Returns the upper bound, which covers each routing key exactly once. Unknown segments are ignored. Negative
+     * offsets, which mark unwritten segments, are treated as 0.
      */
     public static StreamCut of(EpochGraph graph, Collection<StreamCut> positions) {
         TreeMap<Long, Long> offsets = new TreeMap<>();
@@ -46,8 +47,8 @@ public final class UpperBound {
     }
 
     /**
-     * Covers the gaps with segments of an epoch; false if there were none. Segments that these overlap are removed,
-     * which may leave new gaps.
+     * Fills gaps with segments from an epoch, and returns false if there were no gaps. Overlapped segments are removed,
+     * which may create new gaps.
      */
     private static boolean fill(Epoch epoch, EpochGraph graph, NavigableMap<Long, Long> offsets) {
         KeySpace<Long> covered = paint(graph, offsets);
@@ -63,7 +64,7 @@ public final class UpperBound {
         return filled;
     }
 
-    /** The latest segment for each routing key. */
+    /** Returns the latest segment for each routing key. */
     private static KeySpace<Long> paint(EpochGraph graph, NavigableMap<Long, Long> offsets) {
         KeySpace<Long> space = new KeySpace<>(NOTHING);
         for (long id : offsets.keySet()) {

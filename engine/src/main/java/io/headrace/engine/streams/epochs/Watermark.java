@@ -4,11 +4,11 @@ package io.headrace.engine.streams.epochs;
 import io.headrace.engine.streams.api.StreamCut;
 
 /**
- * A watermark of a stream. A reader that has come to the position has read all events up to the lower bound, and none
- * later than the upper bound.
+ * A stream watermark. A reader at the position has read all events up to the lower bound, and none after the upper
+ * bound.
  *
- * @param lower earliest of the times that the writers have noted
- * @param upper latest of the times that the writers have noted
- * @param position covers each routing key once
+ * @param lower the earliest writer timestamp
+ * @param upper the latest writer timestamp
+ * @param position a cut that covers each routing key exactly once
  */
 public record Watermark(long lower, long upper, StreamCut position) {}

@@ -6,17 +6,17 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 
 /**
- * A watermark as it stands in a mark stream, where clients read it: an event, whose payload has the layout of Pravega's
- * versioned serializers.
+ * Encodes a watermark as the event that clients read from a mark stream. The payload follows Pravega's versioned
+ * serializer layout.
  *
  * <pre>
- * i32 0 | i32 length of what follows
+ * i32 0 | i32 payload length
  * preamble | i64 lower | i64 upper | compact count, then for each segment:
- *     preamble | i64 segment id | f64 low | f64 high
+ *     preamble | i64 segment ID | f64 low | f64 high
  *     i64 offset
  *
  * preamble   u8 format 0 | u8 version 0 | u8 revisions 1 | u8 revision 0 | i32 length of the object's fields
- * compact    up to 2^7 - 1 in one byte, up to 2^14 - 1 in two that begin with bits 10, else in four that begin with 11
+ * compact    1 byte up to 2^7 - 1; 2 bytes with bit prefix 10 up to 2^14 - 1; otherwise 4 bytes with bit prefix 11
  * </pre>
  */
 public final class WatermarkEntry {
@@ -28,7 +28,7 @@ public final class WatermarkEntry {
 
     private WatermarkEntry() {}
 
-    /** Length of the whole entry, in bytes. */
+    /** Returns the encoded length in bytes, including the header. */
     public static int length(Watermark watermark) {
         return HEADER_BYTES + PREAMBLE_BYTES + fieldsLength(watermark);
     }
@@ -38,7 +38,7 @@ public final class WatermarkEntry {
         return 2 * Long.BYTES + compactLength(count) + count * SEGMENT_ENTRY_BYTES;
     }
 
-    /** The whole entry, in heap memory. The segments of the position must be in the history. */
+    /** Encodes a watermark into a heap buffer. All segments in its position must be in the history. */
     public static ByteBuf write(Watermark watermark, EpochGraph graph) {
         int fields = fieldsLength(watermark);
         ByteBuf out = Unpooled.buffer(length(watermark));

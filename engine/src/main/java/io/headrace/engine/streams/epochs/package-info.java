@@ -1,10 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * How the segments of a stream follow each other, and what follows from that for stream cuts: whether one is valid, which comes first,
- * what lies between two, and the bounds of several. {@code EpochGraph} is the history of a stream, {@code Transition} its next step.
+ * The segment history of a stream and the stream cut operations based on it: validation, ordering, the data between two
+ * cuts, and lower and upper bounds. {@code EpochGraph} holds the history, and {@code Transition} describes the step to
+ * the next epoch.
  *
- * <p>Pure functions, and values of the partition's loop. Nothing here may know of workflows, segments' data or the clock.
+ * <p>Contains pure functions and values confined to the partition's event loop. This package must not depend on
+ * workflows, segment data or the clock.
  */
 @NullMarked
 package io.headrace.engine.streams.epochs;

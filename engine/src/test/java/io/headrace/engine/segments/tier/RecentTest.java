@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class RecentTest {
 
-    /** A turn that knows nothing but which frames are in memory. */
+    /** Creates a stub turn that reports only which frames are in memory. */
     @SuppressWarnings("unchecked")
     private static Turn<SegmentCommand, SegmentReply> turn(LongPredicate isInMemory) {
         return (Turn<SegmentCommand, SegmentReply>) Proxy.newProxyInstance(

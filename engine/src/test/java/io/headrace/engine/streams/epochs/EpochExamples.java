@@ -10,11 +10,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Segments and stream cuts for tests, in few words, and a history that has them. */
+/** Test factories for segments, stream cuts and a sample history. */
 public final class EpochExamples {
     private EpochExamples() {}
 
-    /** A stream of two segments: the first is split, then all three are replaced by two. */
+    /** Returns a history that starts with two segments, splits the first, then replaces all three with two. */
     public static EpochGraph example() {
         EpochGraph graph = new EpochGraph();
         graph.add(new Epoch(0, 0, 1, List.of(new SegmentRange(id(0, 0), 0, 0.5), new SegmentRange(id(1, 0), 0.5, 1))));
@@ -29,7 +29,7 @@ public final class EpochExamples {
         return SegmentName.id(epoch, number);
     }
 
-    /** {@code number@epoch} of each, in order. */
+    /** Formats each segment as {@code number@epoch}. */
     public static List<String> names(List<SegmentRange> segments) {
         List<String> names = new ArrayList<>();
         segments.forEach(s -> names.add(SegmentName.numberOf(s.id()) + "@" + SegmentName.epochOf(s.id())));
@@ -44,7 +44,7 @@ public final class EpochExamples {
         return ranges;
     }
 
-    /** A cut from segment id, offset, segment id, offset … */
+    /** Creates a cut from alternating segment IDs and offsets. */
     public static StreamCut cut(long... pairs) {
         Map<Long, Long> offsets = new TreeMap<>();
         for (int i = 0; i < pairs.length; i += 2) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class EpochGraphTest {
     private final EpochGraph graph = EpochExamples.example();
 
-    /** Adds what a rolling commit of a transaction of epoch 0 makes. */
+    /** Adds the two epochs created by a rolling commit of a transaction from epoch 0. */
     static void roll(EpochGraph graph) {
         graph.add(new Epoch(3, 0, 10, graph.epoch(0).renumbered(3)));
         graph.add(new Epoch(4, 2, 11, graph.epoch(2).renumbered(4)));
@@ -65,7 +65,7 @@ class EpochGraphTest {
                 .containsExactlyInAnyOrder("2@1", "3@1", "1@0");
     }
 
-    /** 4@2 is not reached, since 1@0 is being read; 2@1 has been read to its end. */
+    /** 4@2 is not reached because 1@0 is still being read; 2@1 is fully read. */
     @Test
     void segmentsBetweenCutsWithSegmentsThatAreNotReached() {
         StreamCut waiting = cut(id(3, 1), 1, id(1, 0), 1, id(4, 2), -1);
@@ -84,7 +84,7 @@ class EpochGraphTest {
         assertThat(compare(later, StreamCuts.cutOf(graph.epoch(1), 9))).isEqualTo(Order.OVERLAPS);
     }
 
-    /** 1@0 has been read to its end, and 5@2 is being read; 4@2 has to wait for 3@1. A checkpoint does not name what waits. */
+    /** 1@0 is fully read, 5@2 is being read, and 4@2 waits for 3@1. Checkpoints omit waiting segments. */
     @Test
     void whatWasReadIsNotBetweenCutsThatSayNothingAboutSomeKeys() {
         StreamCut checkpoint = cut(id(3, 1), 1, id(5, 2), 1);
@@ -102,13 +102,13 @@ class EpochGraphTest {
         assertThat(valid(id(0, 0), 0, id(1, 0), 0, id(2, 1), 0, id(3, 1), -1)).isFalse();
         assertThat(valid()).isFalse();
         assertThat(valid(id(7, 7), 0)).isFalse();
-        // 2@1 is being read, 3@1 has not been reached: 0@0 has been read to its end.
+        // 2@1 is being read and 3@1 is not reached, so 0@0 is fully read.
         assertThat(valid(id(2, 1), 0, id(3, 1), -1, id(1, 0), 0)).isTrue();
-        // 5@2 must wait for 1@0, which stands in the cut.
+        // 5@2 must wait for 1@0, which is in the cut.
         assertThat(valid(id(0, 0), 3, id(1, 0), 0, id(5, 2), -1)).isTrue();
-        // 4@2 is read although 1@0, before it, is not.
+        // 4@2 is being read although its predecessor 1@0 is not reached.
         assertThat(valid(id(4, 2), 0, id(1, 0), -1)).isFalse();
-        // 4@2 is read: 1@0 is at its end, and 5@2 may be not reached yet.
+        // 4@2 is being read, so 1@0 is fully read and 5@2 may still be unreached.
         assertThat(valid(id(4, 2), 0, id(5, 2), -1)).isTrue();
     }
 

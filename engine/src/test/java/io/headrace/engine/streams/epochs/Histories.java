@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Random histories of streams, and readers that find their way through them. */
+/** Generates a random stream history and simulates readers that traverse it. */
 public final class Histories {
     private final Random random;
     private final EpochGraph graph = new EpochGraph();
@@ -41,7 +41,7 @@ public final class Histories {
         return graph;
     }
 
-    /** Replaces some neighbours by as many segments as chance will have it. */
+    /** Replaces adjacent segments with a random number of new segments. */
     private void scale() {
         List<SegmentRange> now = graph.last().segments();
         int from = random.nextInt(now.size());
@@ -61,7 +61,7 @@ public final class Histories {
                 .apply(graph.last(), graph.last().createdMillis()));
     }
 
-    /** What a commit of a transaction of an older epoch makes. */
+    /** Simulates a rolling commit of a transaction from an older epoch. */
     private void roll() {
         Epoch active = graph.last();
         Epoch old = graph.epoch(random.nextInt(graph.size()));
@@ -70,13 +70,16 @@ public final class Histories {
         graph.add(new Epoch(next + 1, active.reference(), active.createdMillis() + 2, active.renumbered(next + 1)));
     }
 
-    /** Where a group of readers is after so many steps, each of them an event read or a segment finished. */
+    /**
+     * Returns a reader group's position after the given number of steps. Each step reads an event or finishes a
+     * segment.
+     */
     public StreamCut readUpTo(int steps) {
         List<StreamCut> walk = walk(steps + 1);
         return walk.get(steps);
     }
 
-    /** The first so many places on the way of a group of readers. */
+    /** Returns the first {@code places} positions of a simulated reader group. */
     public List<StreamCut> walk(int places) {
         List<StreamCut> walk = new ArrayList<>();
         TreeMap<Long, Long> reading = new TreeMap<>();
@@ -109,7 +112,7 @@ public final class Histories {
         return walk;
     }
 
-    /** What a writer knows: some segments of an epoch. */
+    /** Returns a random writer position, which covers a subset of one epoch's segments. */
     public StreamCut written() {
         Map<Long, Long> offsets = new TreeMap<>();
         for (SegmentRange segment : graph.epoch(random.nextInt(graph.size())).segments()) {
@@ -120,7 +123,7 @@ public final class Histories {
         return StreamCut.of(offsets);
     }
 
-    /** Lengths of all segments but those of the last epoch, longer than any position in them. */
+    /** Returns lengths for all segments outside the last epoch. The lengths exceed any generated offset. */
     public SortedMap<Long, Long> sealedSizes() {
         SortedMap<Long, Long> sizes = new TreeMap<>();
         for (SegmentRange segment : graph.segmentsOf(0, graph.size() - 1)) {
@@ -131,7 +134,7 @@ public final class Histories {
         return sizes;
     }
 
-    /** Points such that all segments are made of what lies between neighbours. */
+    /** Returns the distinct lower bounds of all segments in the history, in ascending order. */
     public List<Double> points() {
         Set<Double> bounds = new TreeSet<>();
         for (SegmentRange segment : graph.segmentsOf(0, graph.size() - 1)) {
@@ -140,7 +143,10 @@ public final class Histories {
         return List.copyOf(bounds);
     }
 
-    /** The entry of the largest id (or, of segments that are not reached, the smallest) that covers a point. */
+    /**
+     * Returns the cut's entry for a key: the segment being read or, failing that, the unreached segment with the lowest
+     * ID.
+     */
     public Map.@Nullable Entry<Long, Long> at(StreamCut cut, double point) {
         Map.Entry<Long, Long> future = null;
         for (Map.Entry<Long, Long> entry : cut.offsets().entrySet()) {

@@ -60,7 +60,7 @@ class LowerBoundTest {
 
     @Test
     void whatACutLeavesOpenIsNotRead() {
-        // 3@1 is not named, and nothing that follows it.
+        // The cut contains neither 3@1 nor any of its successors.
         StreamCut open = cut(id(1, 0), 7, id(2, 1), -1);
         assertThat(StreamCuts.isValid(graph, open)).isTrue();
         StreamCut bound = bound(open, cut(id(2, 1), 1, id(3, 1), 2, id(1, 0), 9));
@@ -71,7 +71,7 @@ class LowerBoundTest {
         assertThat(bound.offsets()).containsKey(id(0, 0));
     }
 
-    /** The bound is a cut, it lies nowhere after one of the cuts, and everywhere where one of them is. */
+    /** The bound is a valid cut that equals the earliest input position for every key. */
     @Test
     void ofAnyReaders() {
         for (int seed = 0; seed < 2_000; seed++) {
@@ -86,12 +86,12 @@ class LowerBoundTest {
                 return;
             }
             assertThat(StreamCuts.isValid(histories.graph(), bound))
-                    .as("seed %d: %s of %s", seed, bound, cuts)
+                    .as("seed %d: bound %s for cuts %s", seed, bound, cuts)
                     .isTrue();
             for (StreamCut cut : cuts) {
                 assertThat(StreamCuts.isValid(histories.graph(), cut)).isTrue();
                 assertThat(StreamCuts.compare(histories.graph(), cut, bound))
-                        .as("seed %d: %s of %s", seed, bound, cuts)
+                        .as("seed %d: bound %s for cuts %s", seed, bound, cuts)
                         .isEqualTo(Order.EQUAL_OR_AFTER);
             }
             for (double point : histories.points()) {

@@ -51,7 +51,7 @@ class UpperBoundTest {
         assertThat(bound(epoch0, cut(id(3, 1), 2), cut(id(5, 2), 3))).isEqualTo(cut(id(4, 2), 0, id(5, 2), 3));
     }
 
-    /** 4@2 = [0, .6) overlaps 1@0 = [.5, 1), so that 5@2 must come in where only 1@0 was. */
+    /** 4@2 = [0, .6) overlaps 1@0 = [.5, 1), so 5@2 must fill the gap left by dropping 1@0. */
     @Test
     void whatIsLeftOutLeavesGaps() {
         assertThat(bound(cut(id(1, 0), 7), cut(id(4, 2), 1))).isEqualTo(cut(id(4, 2), 1, id(5, 2), 0));
@@ -59,7 +59,7 @@ class UpperBoundTest {
         assertThat(bound(cut(id(4, 2), 1, id(5, 2), 9), cut(id(1, 3), 4))).isEqualTo(cut(id(0, 3), 0, id(1, 3), 4));
     }
 
-    /** Covers each key once, lies before none of the positions, and does not depend on their order. */
+    /** The bound covers each key exactly once, precedes no input position, and is independent of the input order. */
     @Test
     void ofAnyWriters() {
         for (int seed = 0; seed < 2_000; seed++) {
@@ -72,7 +72,7 @@ class UpperBoundTest {
             for (double point : histories.points()) {
                 List<Long> there = covering(histories.graph(), bound, point);
                 assertThat(there)
-                        .as("seed %d: %s of %s", seed, bound, positions)
+                        .as("seed %d: bound %s for positions %s", seed, bound, positions)
                         .hasSize(1);
                 long segment = there.get(0);
                 long offset = bound.offsets().getOrDefault(segment, -1L);
@@ -80,7 +80,7 @@ class UpperBoundTest {
                     for (long other : covering(histories.graph(), position, point)) {
                         long otherOffset = position.offsets().getOrDefault(other, -1L);
                         assertThat(other < segment || (other == segment && otherOffset <= offset))
-                                .as("seed %d: %s of %s", seed, bound, positions)
+                                .as("seed %d: bound %s for positions %s", seed, bound, positions)
                                 .isTrue();
                     }
                 }

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Bytes that clients read: they must stay as they are. */
+/** Pins the watermark encoding, which clients depend on. */
 class WatermarkEntryTest {
 
     private static EpochGraph graph(SegmentRange... segments) {

@@ -14,13 +14,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks whether a history is linearizable: whether each call can be given a moment between its beginning and its answer so
- * that, in the order of these moments, every answer is what the model answers. The search is Wing and Gong's, over one part
- * of the object at a time. As Lowe proposed, it remembers what was tried: the same set of placed calls with the same state
- * is not looked at again.
+ * Checks whether a history is linearizable, that is, whether each call can be assigned a point between its invocation
+ * and response such that the resulting order satisfies the model. Uses the Wing and Gong algorithm on each independent
+ * part of the object, with Lowe's memoization: a combination of linearized calls and state is never explored twice.
  */
 public final class LinearizabilityChecker<S, I, O> {
-    /** Placements that are tried for one part before the check gives up. */
+    /** Maximum number of configurations explored per part before the check aborts. */
     private static final int MAX_TRIED = 3_000_000;
 
     private final SequentialModel<S, I, O> model;
@@ -30,9 +29,9 @@ public final class LinearizabilityChecker<S, I, O> {
     }
 
     /**
-     * Checks a history, whose calls may come in any order.
+     * Checks a history, whose calls may be listed in any order.
      *
-     * @return null if it is linearizable, else what cannot be explained, for people
+     * @return null if the history is linearizable, otherwise a description of the violation
      */
     public @Nullable String check(List<Operation<I, O>> history) {
         Map<String, List<Operation<I, O>>> parts = new TreeMap<>();
@@ -47,13 +46,13 @@ public final class LinearizabilityChecker<S, I, O> {
         return null;
     }
 
-    /** The beginning or the answer of a call, in a list ordered by time. Calls that are placed are taken out of the list. */
+    /** An invocation or response in a time-ordered linked list. Linearized calls are unlinked from the list. */
     private static final class Event<I, O> {
         final Operation<I, O> operation;
         final int number;
         final long moment;
 
-        /** Of a beginning: the answer. Null for an answer. */
+        /** The matching response for an invocation, or null if this event is a response. */
         final @Nullable Event<I, O> answer;
 
         @Nullable
@@ -125,7 +124,7 @@ public final class LinearizabilityChecker<S, I, O> {
         @Nullable
         String run() {
             Event<I, O> at = head.after;
-            // Calls without an answer come second: mostly they need not be placed at all.
+            // Try completed calls first, since incomplete ones usually need not be linearized at all.
             boolean answered = true;
             while (left > 0) {
                 if (at != null && at.answer != null) {
@@ -149,7 +148,10 @@ public final class LinearizabilityChecker<S, I, O> {
             return null;
         }
 
-        /** Lets a call take effect now; false if it cannot, or if the outcome was tried before. */
+        /**
+         * Linearizes a call at the current point. Returns false if the model rejects it or the result was already
+         * explored.
+         */
         private boolean place(Event<I, O> call) {
             S next = model.next(state, call.operation.input(), call.operation.output());
             if (next == null) {
@@ -161,7 +163,8 @@ public final class LinearizabilityChecker<S, I, O> {
                 return false;
             }
             if (tried.size() > MAX_TRIED) {
-                throw new IllegalStateException("too many orders of " + operations.size() + " calls to try them all");
+                throw new IllegalStateException(
+                        "search space is too large for a history of " + operations.size() + " calls");
             }
             order.push(new Placed<>(call, state));
             state = next;
@@ -195,10 +198,9 @@ public final class LinearizabilityChecker<S, I, O> {
         }
 
         private String explanation() {
-            StringBuilder text =
-                    new StringBuilder("no order explains all these calls. The longest partial order found:");
+            StringBuilder text = new StringBuilder("history is not linearizable. Longest linearizable prefix:");
             best.forEach(operation -> text.append("\n  ").append(operation));
-            text.append("\nLeft then:");
+            text.append("\nRemaining calls:");
             operations.stream()
                     .filter(operation -> !best.contains(operation))
                     .sorted(Comparator.comparingLong(Operation::invoked))

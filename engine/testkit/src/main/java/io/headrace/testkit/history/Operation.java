@@ -4,25 +4,25 @@ package io.headrace.testkit.history;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of a client.
+ * A single client call.
  *
- * @param part what it is about: calls about different parts never depend on each other and are judged apart
- * @param input what was asked
- * @param output what was answered; null if no answer came
- * @param invoked moment of the call; moments of one history are all different
- * @param returned moment of the answer; {@link #NEVER} if none came: the call may have taken effect at any time since, or
- *     not at all
+ * @param part the part of the object that the call accesses; parts are independent and are checked separately
+ * @param input the request
+ * @param output the response, or null if none was received
+ * @param invoked the invocation time; all times in a history are distinct
+ * @param returned the response time, or {@link #NEVER} if no response was received, in which case the call may have
+ *     taken effect at any later time or not at all
  */
 public record Operation<I, O>(
         String part, I input, @Nullable O output, long invoked, long returned) {
 
-    /** The value of {@code returned} for a call without an answer. */
+    /** The value of {@code returned} for a call without a response. */
     public static final long NEVER = Long.MAX_VALUE;
 
     public Operation {
         if ((output == null) != (returned == NEVER) || invoked >= returned) {
             throw new IllegalArgumentException(
-                    "called at " + invoked + ", answered at " + returned + " with " + output);
+                    "invalid operation: invoked at " + invoked + ", returned at " + returned + " with " + output);
         }
     }
 

@@ -3,17 +3,17 @@ package io.headrace.testkit.history;
 
 import org.jspecify.annotations.Nullable;
 
-/** Sequential specification of one part of an object. States are immutable and compare by content. */
+/** The sequential specification of one part of an object. States are immutable and compared by value. */
 public interface SequentialModel<S, I, O> {
 
     S initial();
 
     /**
-     * The state after a call.
+     * Returns the state after a call.
      *
-     * @param output null if it is not known: then the state after the call has taken effect
-     * @return null if the call cannot have that output in that state, or if its output is not known and it has no effect
-     *     that anyone could see
+     * @param output the observed output, or null if unknown, in which case the call is assumed to have taken effect
+     * @return the next state, or null if the output is impossible in this state, or if the output is unknown and the
+     *     call has no observable effect
      */
     @Nullable
     S next(S state, I input, @Nullable O output);

@@ -8,7 +8,7 @@ import io.headrace.engine.partition.Turn;
 import io.netty.buffer.ByteBuf;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Logs each number that it is given and answers with the sum of all so far. */
+/** A state machine that logs each number and replies with the running total. */
 public final class EchoMachine implements StateMachine<Long, Long> {
     private long sum;
     private final AtomicInteger ticks = new AtomicInteger();
@@ -67,7 +67,7 @@ public final class EchoMachine implements StateMachine<Long, Long> {
     @Override
     public void lost(String reason) {}
 
-    /** How often it was told that time goes by; for any thread. */
+    /** Returns the number of ticks received. May be called from any thread. */
     public int ticks() {
         return ticks.get();
     }

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Contract tests that every {@link LogStore} must pass. Extend it, provide the store, and, if that does not run in real
+ * Contract tests that every {@link LogStore} must pass. Subclasses provide the store and, if it does not run in real
  * time, override {@link #loop}, {@link #stop} and {@link #await}.
  */
 public abstract class LogStoreContract {
@@ -40,27 +40,27 @@ public abstract class LogStoreContract {
 
     private final ThreadLoop threadLoop = new ThreadLoop();
 
-    /** The partition of this test: a name that no other test uses. */
+    /** A partition name unique to this test. */
     protected final String partition = "test-" + UUID.randomUUID();
 
-    /** The store under test. */
+    /** Returns the store under test. */
     protected abstract LogStore store();
 
-    /** A store of the same logs that frees storage in units of about {@code bytes}, if it has such units. */
+    /** Returns a store for the same logs that rolls over after about {@code bytes} bytes, if it supports rollover. */
     protected abstract LogStore store(long bytes);
 
-    /** The loop that logs are opened with. */
+    /** Returns the event loop used to open logs. */
     protected Loop loop() {
         return threadLoop;
     }
 
-    /** Called after each test: everything given to {@link #loop} may be dropped. */
+    /** Called after each test. May discard tasks still queued on {@link #loop}. */
     @AfterEach
     protected void stop() {
         threadLoop.executor.shutdownNow();
     }
 
-    /** Waits for an answer; throws what the callback failed with, if it did. */
+    /** Waits for the result and rethrows any callback failure. */
     protected <T> T await(CompletableFuture<T> answer) {
         try {
             return answer.get(60, TimeUnit.SECONDS);
@@ -70,7 +70,7 @@ public abstract class LogStoreContract {
             }
             throw new AssertionError(e.getCause());
         } catch (InterruptedException | TimeoutException e) {
-            throw new AssertionError("no answer", e);
+            throw new AssertionError("timed out or interrupted while waiting for the callback", e);
         }
     }
 
@@ -158,7 +158,7 @@ public abstract class LogStoreContract {
         for (CompletableFuture<Done> answer : answers) {
             boolean done = isDone(answer);
             assertThat(done && refused)
-                    .as("a frame acknowledged after one was refused")
+                    .as("frame acknowledged after an earlier frame was rejected")
                     .isFalse();
             refused |= !done;
             acknowledged += done ? 1 : 0;
@@ -205,7 +205,7 @@ public abstract class LogStoreContract {
         assertThat(take(open(), 1, 1)).containsExactly(largest);
     }
 
-    /** To be overridden for a store that ends the test when an owner makes such a mistake. */
+    /** Override for stores that treat invalid calls as a test failure. */
     @Test
     protected void callsThatNoOwnerMayMakeAreRefused() {
         PartitionLog log = open(store(10 * FRAME_BYTES));
@@ -275,7 +275,7 @@ public abstract class LogStoreContract {
         PartitionLog owner = open();
         assertFails(LogException.Kind.FENCED, () -> publish(former, new Checkpoint("new", 20)));
         assertFails(LogException.Kind.FENCED, () -> truncate(another, 25));
-        assertThat(former.failure()).as("told also to who appends nothing").isNotNull();
+        assertThat(former.failure()).as("failure visible to an idle owner").isNotNull();
         assertThat(owner.failure()).isNull();
         PartitionLog next = open();
         assertThat(next.checkpoints()).containsExactly(new Checkpoint("old", 10));
@@ -295,7 +295,7 @@ public abstract class LogStoreContract {
             log.publish(List.of(new Checkpoint("nowhere", 1)), Callback.of(answers::add, answers::add));
             log.close();
         });
-        open(); // gives the answers time to come
+        open(); // allow time for the callbacks to fire
         run(() -> assertThat(answers).isEmpty());
     }
 
@@ -344,7 +344,7 @@ public abstract class LogStoreContract {
         assertThatFramesAre(one, 1, 2);
     }
 
-    // ---- Steps
+    // ---- Helpers
 
     protected final PartitionLog open() {
         return open(store());
@@ -404,7 +404,7 @@ public abstract class LogStoreContract {
         }));
     }
 
-    /** Runs a call on the loop. What it throws counts as its answer, too. */
+    /** Runs a call on the event loop. An exception thrown by the call fails the returned future. */
     protected final <T> CompletableFuture<T> call(Consumer<Callback<T>> step) {
         CompletableFuture<T> answer = new CompletableFuture<>();
         loop().execute(() -> {

@@ -24,7 +24,9 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Logs and checkpoints in memory for tests on real event loops; appends can be held up, and owners thrown out. */
+/**
+ * In-memory logs and checkpoints for tests on real event loops. Supports delaying acknowledgements and failing owners.
+ */
 public final class MemoryLogs implements LogStore, CheckpointStore {
 
     private static final class Stored {
@@ -44,7 +46,7 @@ public final class MemoryLogs implements LogStore, CheckpointStore {
     private int failingOpens;
     private LogException.Kind openFailure = LogException.Kind.UNAVAILABLE;
 
-    /** From here on appends are not acknowledged, until {@link #letGo}. */
+    /** Withholds append acknowledgements until {@link #letGo} is called. */
     public synchronized void hold() {
         holding = true;
     }
@@ -59,18 +61,18 @@ public final class MemoryLogs implements LogStore, CheckpointStore {
         ready.forEach(Runnable::run);
     }
 
-    /** The next {@code count} attempts to open a log fail. */
+    /** Fails the next {@code count} attempts to open a log. */
     public synchronized void failOpens(int count) {
         failOpens(count, LogException.Kind.UNAVAILABLE);
     }
 
-    /** The next {@code count} attempts to open a log fail in this way. */
+    /** Fails the next {@code count} attempts to open a log with the given kind of error. */
     public synchronized void failOpens(int count, LogException.Kind kind) {
         failingOpens = count;
         openFailure = kind;
     }
 
-    /** Makes the next append of the present owner of a partition's log fail. */
+    /** Fails the next append by the partition's current owner. */
     public synchronized void breakLog(String partition, LogException.Kind kind) {
         Log owner = stored(partition).owner;
         if (owner != null) {
@@ -78,20 +80,20 @@ public final class MemoryLogs implements LogStore, CheckpointStore {
         }
     }
 
-    /** Has the log of a partition fail while nothing is appended. */
+    /** Marks a partition's log as failed without waiting for an append. */
     public synchronized void failIdle(String partition, LogException.Kind kind) {
         Log owner = stored(partition).owner;
         if (owner != null) {
-            owner.failure = new LogException(kind, "failed by itself");
+            owner.failure = new LogException(kind, "injected failure while idle");
         }
     }
 
-    /** How often a log was opened. */
+    /** Returns the log's epoch, which equals the number of times it was opened. */
     public synchronized long epoch(String partition) {
         return stored(partition).epoch;
     }
 
-    /** About how much heap the log of a partition takes. */
+    /** Returns the approximate heap usage of a partition's log, in bytes. */
     public synchronized long heapBytes(String partition) {
         return stored(partition).frames.stream()
                 .mapToLong(frame -> frame.length + 24)
@@ -122,7 +124,7 @@ public final class MemoryLogs implements LogStore, CheckpointStore {
         return new Checkpoints(partition, loop);
     }
 
-    /** A checkpoint in memory, with its rows. */
+    /** An in-memory checkpoint, including its rows. */
     private static final class Kept {
         final byte[] snapshot;
         final byte[] rows;
@@ -153,7 +155,8 @@ public final class MemoryLogs implements LogStore, CheckpointStore {
                 }
             }
             if (kept == null) {
-                loop.execute(() -> restored.failed(new LogException(LogException.Kind.CORRUPT, "no " + checkpoint)));
+                loop.execute(() ->
+                        restored.failed(new LogException(LogException.Kind.CORRUPT, checkpoint + " does not exist")));
                 return;
             }
             rows = Rows.base(kept.rows);
@@ -255,7 +258,7 @@ public final class MemoryLogs implements LogStore, CheckpointStore {
             synchronized (MemoryLogs.this) {
                 LogException.Kind failure = this.equals(stored.owner) ? broken : LogException.Kind.FENCED;
                 if (failure != null) {
-                    loop.execute(() -> appended.failed(new LogException(failure, "append refused")));
+                    loop.execute(() -> appended.failed(new LogException(failure, "append rejected")));
                     return;
                 }
                 stored.frames.add(copy);

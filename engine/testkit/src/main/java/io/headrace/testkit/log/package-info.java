@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Contract tests that every partition log must pass, as a suite to extend; and logs in memory, for tests that run
- * partitions on real event loops. Never part of a server.
+ * The contract test suite for partition logs, and in-memory logs for tests that run partitions on real event loops. For
+ * tests only.
  */
 @NullMarked
 package io.headrace.testkit.log;

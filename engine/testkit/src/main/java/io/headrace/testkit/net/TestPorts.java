@@ -8,8 +8,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 
 /**
- * Ports that stay free until a server listens there, and while it is down. None is given twice, and the system gives them to nobody: it
- * does that from 32768 on.
+ * Allocates ports that remain free until a server binds them and across server restarts. No port is returned twice, and
+ * all are below the ephemeral range, which starts at 32768.
  */
 public final class TestPorts {
     private static final int FIRST = 12_000;
@@ -19,12 +19,12 @@ public final class TestPorts {
 
     private TestPorts() {}
 
-    /** A port that nobody has. */
+    /** Returns a free port. */
     public static int next() {
         return next(1);
     }
 
-    /** The first of so many ports, one after the other, that nobody has. */
+    /** Returns the first of {@code count} consecutive free ports. */
     public static synchronized int next(int count) {
         int first;
         do {

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Ports on the loopback address for servers that tests start. May be called from any thread. It needs nothing but the JDK, because tests
- * with other versions of Netty, those of Pravega's client, Flink and Spark, use it too.
+ * Allocates loopback ports for test servers. Thread-safe. Depends only on the JDK, because it is also used by tests
+ * that run with other Netty versions (the Pravega client, Flink and Spark).
  */
 @NullMarked
 package io.headrace.testkit.net;

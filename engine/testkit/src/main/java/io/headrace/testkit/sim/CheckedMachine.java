@@ -13,36 +13,35 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps a state machine to check it and its partition: that it recovers what it should, and that no output leaves before
- * the log has everything that the output could have observed.
+ * Wraps a state machine to verify that it recovers the correct state and that no output is released before the state it
+ * depends on is durable.
  */
 final class CheckedMachine<C, R> implements StateMachine<C, R> {
 
-    /** Makes the checks that need to know the log. */
+    /** Performs the checks that require access to the log. */
     interface Judge {
-        /** An output that has observed {@code frame} leaves the partition. */
+        /** Called when an output that depends on {@code frame} leaves the partition. */
         void released(long frame, String what);
 
-        /** Whether a newer owner has fenced this one, even if this one does not know it yet. */
+        /** Returns whether this owner has been fenced, even if it has not detected that yet. */
         boolean replaced();
 
-        /** Recovery has ended, with this state. */
+        /** Called with the recovered state when recovery completes. */
         void recovered(byte[] snapshot);
 
-        /** The kernel gave these bytes for a frame. */
+        /** Called when the partition returns a frame's bytes to the state machine. */
         void given(long frame, ByteBuf bytes);
 
         void violated(String what);
     }
 
-    /** A receiver of a reply that is checked when it leaves the partition. */
+    /** A reply receiver that verifies the reply when it leaves the partition. */
     interface Judged {
         /**
-         * The machine has given the reply.
+         * Called when the state machine produces the reply.
          *
-         * @param frame that it has observed
-         * @param replaced whether the reply needs to be confirmed, and the owner had already been replaced when it was
-         *     given
+         * @param frame the last frame that the reply depends on
+         * @param replaced whether the reply requires confirmation and the owner was already fenced when it was produced
          */
         void given(long frame, boolean replaced);
     }
@@ -61,13 +60,13 @@ final class CheckedMachine<C, R> implements StateMachine<C, R> {
 
     @Override
     public void execute(C command, ReplyTo<? super R> replyTo, Turn<C, R> turn) {
-        require(recovered && !lost, "a command was executed while the machine does not serve");
+        require(recovered && !lost, "executed a command while not serving");
         machine.execute(command, replyTo, new CheckedTurn(turn));
     }
 
     @Override
     public void apply(int type, ByteBuf body, long frame, int offset) {
-        require(frame >= applied, "a record of frame " + frame + " was applied after one of " + applied);
+        require(frame >= applied, "applied a record from frame " + frame + " after one from frame " + applied);
         fresh = false;
         applied = frame;
         machine.apply(type, body, frame, offset);
@@ -95,13 +94,15 @@ final class CheckedMachine<C, R> implements StateMachine<C, R> {
 
     @Override
     public void restore(ByteBuf in) {
-        require(fresh, "restored twice, or into a machine in use");
+        require(fresh, "restored a state machine that was already initialized");
         fresh = false;
         byte[] bytes = ByteBufUtil.getBytes(in);
         machine.restore(in);
         ByteBuf again = Unpooled.buffer();
         machine.snapshot(again);
-        require(Arrays.equals(bytes, ByteBufUtil.getBytes(again)), "a restored machine writes another snapshot");
+        require(
+                Arrays.equals(bytes, ByteBufUtil.getBytes(again)),
+                "wrote a snapshot that differs from the restored one");
     }
 
     @Override
@@ -114,7 +115,7 @@ final class CheckedMachine<C, R> implements StateMachine<C, R> {
 
     @Override
     public void tick(Turn<C, R> turn) {
-        require(recovered && !lost, "a tick came while the machine does not serve");
+        require(recovered && !lost, "received a tick while not serving");
         machine.tick(new CheckedTurn(turn));
     }
 
@@ -130,7 +131,7 @@ final class CheckedMachine<C, R> implements StateMachine<C, R> {
 
     @Override
     public void lost(String reason) {
-        require(!lost, "lost twice");
+        require(!lost, "called StateMachine.lost() twice");
         lost = true;
         machine.lost(reason);
     }
@@ -170,7 +171,10 @@ final class CheckedMachine<C, R> implements StateMachine<C, R> {
             super.replyAfter(frame, replyTo, reply);
         }
 
-        /** Does not wrap the receiver: the partition recognises by it that the sender of the command is answered. */
+        /**
+         * The receiver must not be wrapped: the partition compares it by identity to detect a reply to the command's
+         * sender.
+         */
         private void note(ReplyTo<? super R> replyTo, long frame, boolean replaced) {
             if (replyTo instanceof Judged judged) {
                 judged.given(frame, replaced);

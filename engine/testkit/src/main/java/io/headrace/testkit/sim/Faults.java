@@ -4,21 +4,21 @@ package io.headrace.testkit.sim;
 import java.util.random.RandomGenerator;
 
 /**
- * How badly simulated storage behaves. Probabilities are per operation, from 0 to 1; an operation that fails may have taken
- * effect all the same.
+ * Fault injection settings for simulated storage. Probabilities are per operation, from 0 to 1. A failed operation may
+ * still have taken effect.
  *
- * @param maxDelayMicros an operation usually takes between 0 and this, evenly distributed
- * @param slow probability that an operation takes up to a hundred times as long
- * @param append an append fails with an unknown outcome
- * @param survival probability that an append of unknown outcome has been stored
- * @param read a log read fails
- * @param corruption a log read reports damage
- * @param damage the restoring of a checkpoint reports damage
- * @param open opening a log fails, before or after it took effect
- * @param metadata publish or truncate fails, before or after it took effect
- * @param save saving a checkpoint, or writing changed rows, fails
- * @param load restoring a checkpoint fails
- * @param forget a row is not in memory
+ * @param maxDelayMicros the upper bound of the normal, uniformly distributed latency
+ * @param slow probability that an operation takes up to 100 times longer
+ * @param append probability that an append fails with an unknown outcome
+ * @param survival probability that an append with an unknown outcome was stored
+ * @param read probability that a log read fails
+ * @param corruption probability that a log read reports corruption
+ * @param damage probability that a checkpoint restore reports corruption
+ * @param open probability that opening a log fails, before or after taking effect
+ * @param metadata probability that a publish or truncate fails, before or after taking effect
+ * @param save probability that saving a checkpoint or writing changed rows fails
+ * @param load probability that a checkpoint restore fails
+ * @param forget probability that a row is not in memory
  */
 public record Faults(
         long maxDelayMicros,
@@ -34,17 +34,17 @@ public record Faults(
         double load,
         double forget) {
 
-    /** Storage that answers soon and never fails. What is in flight when an owner crashes still survives or not by chance. */
+    /** Fast storage that never fails. Appends in flight during a crash still survive only at random. */
     public static final Faults NONE = new Faults(300, 0, 0, 0.5, 0, 0, 0, 0, 0, 0, 0, 0.1);
 
-    /** Storage that never fails, but may be slow. */
+    /** Returns settings for storage that never fails but may be slow. */
     public static Faults slow(RandomGenerator random) {
         return new Faults(1 + random.nextInt(10_000), random.nextDouble() * 0.1, 0, 0.5, 0, 0, 0, 0, 0, 0, 0, 0.1);
     }
 
     /**
-     * A random mixture of faults. In each run about half of the kinds are left out, so that it gets far with the others.
-     * The log is never corrupt.
+     * Returns a random mix of faults. About half of the fault types are disabled, so that a run explores the others in
+     * depth. The log is never corrupted.
      */
     public static Faults swarm(RandomGenerator random) {
         return new Faults(
@@ -66,7 +66,7 @@ public record Faults(
         return random.nextBoolean() ? 0 : random.nextDouble() * atMost;
     }
 
-    /** Draws how long one operation takes, in microseconds. */
+    /** Returns a random latency for one operation, in microseconds. */
     long delay(RandomGenerator random) {
         long usual = random.nextLong(maxDelayMicros + 1);
         return random.nextDouble() < slow ? usual * (1 + random.nextInt(100)) : usual;

@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays a log from its first frame on, which gives the state that every owner must recover. It is written from the
- * description of the format in {@link io.headrace.engine.partition.Frame}, independently of the kernel.
+ * Replays a log from its first frame to compute the state that every owner must recover. Implemented from the format
+ * description in {@link io.headrace.engine.partition.Frame}, independently of the production code.
  */
 final class LogReplay {
     private static final int HEADER_BYTES = 36;
@@ -29,7 +29,7 @@ final class LogReplay {
         this.machine = machine;
     }
 
-    /** The newest frame that has been replayed. */
+    /** Returns the number of the last replayed frame. */
     long replayed() {
         return replayed;
     }
@@ -72,7 +72,7 @@ final class LogReplay {
         return Unpooled.wrappedBuffer(frame).getLong(8);
     }
 
-    /** Whether the last record of {@code frame} is the last of its batch: null if the frame does not exist. */
+    /** Returns whether {@code frame} ends on a batch boundary, or null if the frame does not exist. */
     static @Nullable Boolean endsBatch(byte @Nullable [] frame) {
         if (frame == null) {
             return null;

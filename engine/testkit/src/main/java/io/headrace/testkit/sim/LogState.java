@@ -8,35 +8,35 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The true content of one partition's log, whoever owns it: the entries on the storage nodes and the descriptor in the
- * metadata store.
+ * The authoritative state of a partition's log, independent of any owner: the entries on the storage nodes and the
+ * descriptor in the metadata store.
  */
 final class LogState {
-    /** Epoch in the descriptor: raised by each opening, before it fences. */
+    /** The epoch in the descriptor. Each open increments it before fencing. */
     long epoch;
 
-    /** The only epoch whose appends are accepted; 0 while a takeover is under way. */
+    /** The only epoch allowed to append; 0 during a failover. */
     long writer;
 
-    /** Oldest frame that can be read. */
+    /** The oldest readable frame. */
     long first = 1;
 
     /** Newest first. */
     List<Checkpoint> checkpoints = List.of();
 
     /**
-     * Entries that are stored, by frame. There may be gaps while appends arrive out of order. Those before {@link #first}
-     * are gone for owners and kept for checkers.
+     * Stored entries by frame number. Out-of-order appends may leave temporary gaps. Entries before {@link #first} are
+     * hidden from owners but retained for invariant checks.
      */
     final TreeMap<Long, byte[]> stored = new TreeMap<>();
 
-    /** Frames that are stored and cannot be read. */
+    /** Frames that are stored but unreadable. */
     final TreeSet<Long> damaged = new TreeSet<>();
 
-    /** Appends of the writer that have not arrived at storage yet, or failed on the way. */
+    /** Appends that have not reached storage yet or failed in transit. */
     final TreeMap<Long, byte[]> inFlight = new TreeMap<>();
 
-    /** Newest frame that survives whatever happens now: it and all before it are stored. */
+    /** The last durable frame: it and all earlier frames are stored. */
     long durable;
 
     void store(long frame, byte[] bytes) {
@@ -47,7 +47,9 @@ final class LogState {
         }
     }
 
-    /** Fences the writer: decides what becomes of its appends in flight, and cuts the log at the first gap. */
+    /**
+     * Fences the writer, randomly keeps or drops its in-flight appends, and discards all frames after the first gap.
+     */
     void fence(Simulation simulation, double survival) {
         writer = 0;
         for (Map.Entry<Long, byte[]> entry : inFlight.entrySet()) {
@@ -62,7 +64,7 @@ final class LogState {
         stored.tailMap(durable, false).clear();
     }
 
-    /** Frees some of the frames below {@code frame}: storage units need not end there. */
+    /** Frees only some of the frames below {@code frame}, since storage units need not align with it. */
     void truncate(long frame, Simulation simulation) {
         first = Math.max(first, frame - simulation.random().nextInt(4));
     }

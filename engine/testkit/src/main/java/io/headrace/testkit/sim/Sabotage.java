@@ -1,18 +1,18 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.testkit.sim;
 
-/** Ways to break the log's contract on purpose, to prove that a checker notices. */
+/** Deliberate violations of the log contract, used to verify that the invariant checks detect them. */
 public enum Sabotage {
-    /** Keeps the contract. */
+    /** No violation. */
     NONE,
-    /** Reports an append as done before it is stored. */
+    /** Acknowledges an append before it is stored. */
     ACKNOWLEDGE_EARLY,
-    /** Drops the newest acknowledged frame at the next opening. */
+    /** Drops the last acknowledged frame when the log is next opened. */
     LOSE_ACKNOWLEDGED,
-    /** Goes on acknowledging the appends of a former owner, which are then nowhere. */
+    /** Acknowledges a fenced owner's appends without storing them. */
     ACKNOWLEDGE_FENCED,
-    /** Lets a former owner publish and truncate. */
+    /** Allows a fenced owner to publish and truncate. */
     ADMIT_FENCED_METADATA,
-    /** Reads give one frame's bytes for another's. */
+    /** Returns the wrong frame from reads. */
     READ_WRONG_FRAME
 }

@@ -22,8 +22,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checkpoint store of a simulated cluster. It is slow, and fails with or without effect, as {@link Faults} say. Chance
- * decides whether a row is in memory. A layer is written into the base in two steps, of which the second may fail.
+ * A simulated checkpoint store that injects latency, cache misses and failures according to {@link Faults}. Failed
+ * operations may still take effect. A layer is written to the base in two steps, the second of which may fail.
  */
 public final class SimulatedCheckpointStore implements CheckpointStore {
     private static final class Stored {
@@ -47,13 +47,17 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
     private Faults faults = Faults.NONE;
     private long saves;
 
-    /** @param allocator of the buffers that restoring gives */
+    /**
+     * Creates an empty store.
+     *
+     * @param allocator allocates the buffers for restored snapshots
+     */
     public SimulatedCheckpointStore(Simulation simulation, ByteBufAllocator allocator) {
         this.simulation = simulation;
         this.allocator = allocator;
     }
 
-    /** Sets how storage behaves from now on. */
+    /** Sets the faults to inject into subsequent operations. */
     public void faults(Faults faults) {
         this.faults = faults;
     }
@@ -63,13 +67,13 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
         return new Owned(partition, epoch, loop);
     }
 
-    /** Bytes of a snapshot, for checkers; null if it does not exist. */
+    /** Returns a checkpoint's snapshot for invariant checks, or null if it does not exist. */
     public byte @Nullable [] stored(Checkpoint checkpoint) {
         Stored stored = checkpoints.get(checkpoint.location());
         return stored == null ? null : stored.snapshot;
     }
 
-    /** Number of checkpoints that exist, named by a descriptor or not. */
+    /** Returns the number of stored checkpoints, including unpublished ones. */
     public int size() {
         return checkpoints.size();
     }
@@ -78,7 +82,7 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
         simulation.after(faults.delay(simulation.random()), step);
     }
 
-    /** The checkpoints of one partition, as one owner sees them, with the base on that owner's disk. */
+    /** One owner's view of a partition's checkpoints, including the base on its local disk. */
     private final class Owned implements PartitionCheckpoints {
         private final String partition;
         private final long epoch;
@@ -87,7 +91,7 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
         private boolean cleaned;
         private boolean writing;
 
-        /** Whether the base has failed for good and takes no more changes. */
+        /** Whether the base has failed permanently and rejects all writes. */
         private boolean broken;
 
         private boolean closed;
@@ -107,7 +111,7 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
                 if (simulation.chance(faults.load())) {
                     failing(LogException.Kind.UNAVAILABLE, "load failed", restored);
                 } else if (stored == null || simulation.chance(faults.damage())) {
-                    failing(LogException.Kind.CORRUPT, checkpoint + " is damaged or missing", restored);
+                    failing(LogException.Kind.CORRUPT, checkpoint + " is corrupt or missing", restored);
                 } else {
                     answer(() -> {
                         rows = Rows.base(stored.rows);
@@ -124,7 +128,7 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
 
         @Override
         public void write(Layer layer, Callback<Done> written) {
-            require(!writing, "a layer is written before the one before is");
+            require(!writing, "layer write started before the previous one completed");
             writing = true;
             boolean fails = broken || simulation.chance(faults.save());
             broken = fails && (broken || simulation.random().nextBoolean());
@@ -152,7 +156,7 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
 
         @Override
         public void save(long frame, ByteBuf snapshot, Callback<Checkpoint> saved) {
-            require(!writing, "a checkpoint is taken of a layer that is half written");
+            require(!writing, "checkpoint saved during a layer write");
             byte[] bytes = ByteBufUtil.getBytes(snapshot);
             snapshot.release();
             Stored stored = new Stored(partition, epoch, bytes, Rows.of(rows));
@@ -208,7 +212,7 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
 
         private void require(boolean condition, String violation) {
             if (closed || !condition) {
-                throw simulation.violation(closed ? "checkpoints were used after they were closed" : violation);
+                throw simulation.violation(closed ? "checkpoint store used after close" : violation);
             }
         }
     }

@@ -25,9 +25,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Long-term storage of a simulated cluster. It is slow and fails as {@link Faults} say: an operation whose answer is
- * UNAVAILABLE has been done, or done in part, or will be done later, or never. What a writer wrote beyond its acknowledged
- * bytes stays. An owner that was replaced may go on writing as long as it likes.
+ * Simulated long-term storage that injects latency and failures according to {@link Faults}. An operation that fails
+ * with UNAVAILABLE may take effect fully, partially, later or never. Unacknowledged bytes remain in the chunk, and a
+ * stale owner can keep writing indefinitely.
  */
 public final class SimulatedChunkStorage implements ChunkStorage {
     private static final int MERGE_LIMIT = 1 << 30;
@@ -35,7 +35,7 @@ public final class SimulatedChunkStorage implements ChunkStorage {
     private static final class Stored {
         final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         boolean sealed;
-        /** What the chunk was merged from; empty if it was written. */
+        /** The merge sources; empty if the chunk was written directly. */
         List<ChunkSlice> sources = List.of();
     }
 
@@ -48,10 +48,10 @@ public final class SimulatedChunkStorage implements ChunkStorage {
     private boolean away;
     private int writes;
 
-    /** Chunks that no merge may consume. */
+    /** Chunks that must not be consumed by a merge. */
     private List<String> snapshot = List.of();
 
-    /** How many operations were done, by kind. */
+    /** Number of completed operations, by type. */
     public final Map<String, Integer> done = new TreeMap<>();
 
     public SimulatedChunkStorage(Simulation simulation, StorageTraits traits) {
@@ -59,36 +59,36 @@ public final class SimulatedChunkStorage implements ChunkStorage {
         this.traits = traits;
     }
 
-    /** Sets how the storage behaves from now on. */
+    /** Sets the faults to inject into subsequent operations. */
     public void faults(Faults faults) {
         this.faults = faults;
     }
 
     /**
-     * Lets every operation fail, without effect, until the storage comes back. Only a write to an open chunk may still take
+     * Starts or ends an outage. During an outage all operations fail, and only writes to open chunks may still take
      * effect.
      */
     public void away(boolean isAway) {
         away = isAway;
     }
 
-    /** The chunks that exist now cannot be merged from now on. */
+    /** Simulates a storage snapshot, which prevents all existing chunks from being merged. */
     public void takeSnapshot() {
         snapshot = names();
     }
 
-    /** Makes this another storage, with nothing in it. */
+    /** Simulates replacement by empty storage with a different identity. */
     public void replace(String newIdentity) {
         identity = newIdentity;
         chunks.clear();
     }
 
-    /** Writes that have begun and were not answered yet. */
+    /** Returns the number of in-flight writes. */
     public int writesUnderWay() {
         return writes;
     }
 
-    /** Names of all chunks that can be listed. */
+    /** Returns the names of all visible chunks. */
     public List<String> names() {
         return chunks.entrySet().stream()
                 .filter(entry -> isVisible(entry.getValue()))
@@ -128,7 +128,7 @@ public final class SimulatedChunkStorage implements ChunkStorage {
 
     private Stored create(String chunk) {
         if (chunks.containsKey(chunk)) {
-            throw new StorageException(Kind.ALREADY_EXISTS, "there is a chunk " + chunk);
+            throw new StorageException(Kind.ALREADY_EXISTS, "chunk " + chunk + " already exists");
         }
         Stored stored = new Stored();
         chunks.put(chunk, stored);
@@ -197,24 +197,26 @@ public final class SimulatedChunkStorage implements ChunkStorage {
     @Override
     public void merge(String target, List<ChunkSlice> sources, CallbackExecutor executor, Callback<Long> merged) {
         if (sources.stream().map(ChunkSlice::chunk).distinct().count() < sources.size()) {
-            throw simulation.violation("a merge into " + target + " names a chunk twice: " + sources);
+            throw simulation.violation("merge into " + target + " has duplicate sources: " + sources);
         }
         operate("merge", faults.metadata(), executor, merged, () -> {
             Stored before = chunks.get(target);
             if (before != null) {
                 if (!before.sources.equals(sources)) {
-                    throw new StorageException(Kind.ALREADY_EXISTS, target + " was made of something else");
+                    throw new StorageException(
+                            Kind.ALREADY_EXISTS, "chunk " + target + " already exists with different sources");
                 }
                 return (long) before.bytes.size();
             }
             if (sources.stream().anyMatch(source -> snapshot.contains(source.chunk()))) {
-                throw new StorageException(Kind.REFUSED, "a snapshot has what is to be merged into " + target);
+                throw new StorageException(
+                        Kind.REFUSED, "cannot merge into " + target + ": a source is part of a snapshot");
             }
             Stored stored = new Stored();
             for (ChunkSlice source : sources) {
                 Stored part = existing(source.chunk());
                 if (!part.sealed || part.bytes.size() < source.length()) {
-                    throw simulation.violation(source + " is merged and is not sealed, or too short");
+                    throw simulation.violation("merge source " + source + " is unsealed or too short");
                 }
                 stored.bytes.write(part.bytes.toByteArray(), 0, (int) source.length());
             }
@@ -237,7 +239,7 @@ public final class SimulatedChunkStorage implements ChunkStorage {
     private Stored existing(String chunk) {
         Stored stored = chunks.get(chunk);
         if (stored == null || !isVisible(stored)) {
-            throw new StorageException(Kind.NOT_FOUND, "there is no chunk " + chunk);
+            throw new StorageException(Kind.NOT_FOUND, "chunk " + chunk + " does not exist");
         }
         return stored;
     }
@@ -249,14 +251,15 @@ public final class SimulatedChunkStorage implements ChunkStorage {
     }
 
     /**
-     * Does something after a while and answers. Or answers with a failure, and then does it at once, later or not at all.
+     * Runs an operation after a random delay and reports the result. If a failure is injected, the operation takes
+     * effect immediately, later or never.
      */
     private <T> void operate(
             String what, double failing, CallbackExecutor executor, Callback<T> callback, Supplier<T> effect) {
         later(() -> {
             if (away || simulation.chance(failing)) {
                 if (!away && simulation.random().nextBoolean()) {
-                    // The caller is told that it failed.
+                    // Discard the result, since the caller receives a failure.
                     Callback<T> unheard = Callback.of(value -> {}, failure -> {});
                     Runnable attempt = () -> attempt(what, effect, unheard);
                     if (simulation.random().nextBoolean()) {
@@ -265,7 +268,7 @@ public final class SimulatedChunkStorage implements ChunkStorage {
                         later(() -> later(attempt));
                     }
                 }
-                fail(executor, callback, new StorageException(Kind.UNAVAILABLE, what + " did not answer"));
+                fail(executor, callback, new StorageException(Kind.UNAVAILABLE, what + " timed out"));
                 return;
             }
             attempt(
@@ -325,8 +328,8 @@ public final class SimulatedChunkStorage implements ChunkStorage {
         public void write(long offset, ByteBuf bytes, Callback<Long> written) {
             byte[] content = taken(bytes);
             if (busy || ended || offset != length || content.length == 0) {
-                throw simulation.violation("a write of " + content.length + " bytes at " + offset + " to " + chunk
-                        + ", which ends at " + length + ", came when it must not");
+                throw simulation.violation("illegal write of " + content.length + " bytes at offset " + offset
+                        + " to chunk " + chunk + " of length " + length);
             }
             busy = true;
             writes++;
@@ -339,7 +342,7 @@ public final class SimulatedChunkStorage implements ChunkStorage {
                         later(() -> stored.bytes.write(content, part, content.length - part));
                     }
                     ended = true;
-                    fail(executor, written, new StorageException(Kind.UNAVAILABLE, "write did not answer"));
+                    fail(executor, written, new StorageException(Kind.UNAVAILABLE, "write timed out"));
                     return;
                 }
                 stored.bytes.write(content, 0, content.length);
@@ -355,7 +358,7 @@ public final class SimulatedChunkStorage implements ChunkStorage {
         @Override
         public void seal(Callback<Long> sealed) {
             if (busy || ended) {
-                throw simulation.violation(chunk + " was sealed when it must not be");
+                throw simulation.violation("chunk " + chunk + " was sealed by a busy or closed writer");
             }
             ended = true;
             operate("seal", faults.metadata(), executor, sealed, () -> {

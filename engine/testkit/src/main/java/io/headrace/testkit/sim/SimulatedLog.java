@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A log as one owner sees it. The owner may long have been replaced without knowing. */
+/** One owner's view of a simulated log. The owner may have been fenced without detecting it. */
 final class SimulatedLog implements PartitionLog {
-    /** How long the log asks its owner for the same. */
+    /** Interval at which {@link #reclaimBelow} switches to its next mode. */
     private static final long ASKING_MICROS = 200_000;
 
     private final SimulatedLogStore store;
@@ -31,7 +31,7 @@ final class SimulatedLog implements PartitionLog {
     private long nextFrame;
     private List<Checkpoint> checkpoints;
 
-    /** All frames up to this one are known to the owner to be durable. */
+    /** The last frame up to which all appends have been acknowledged to the owner. */
     private long durable;
 
     private final TreeSet<Long> completedAhead = new TreeSet<>();
@@ -71,7 +71,9 @@ final class SimulatedLog implements PartitionLog {
         return checkpoints;
     }
 
-    /** By turns all data may stay in the log, or no new data may, or the older half is in the way, or all of it. */
+    /**
+     * Cycles through four modes: reclaim nothing, move only new data, reclaim the older half, and reclaim everything.
+     */
     @Override
     public long reclaimBelow() {
         return switch ((int) (simulation.micros() / ASKING_MICROS % 4)) {
@@ -84,8 +86,10 @@ final class SimulatedLog implements PartitionLog {
 
     @Override
     public void append(long frame, ByteBuf bytes, Callback<Done> appended) {
-        require(frame == nextFrame, "append of frame " + frame + " where " + nextFrame + " is next");
-        require(bytes.readableBytes() <= Frame.MAX_BYTES, "append of " + bytes.readableBytes() + " bytes");
+        require(frame == nextFrame, "appended frame " + frame + ", expected frame " + nextFrame);
+        require(
+                bytes.readableBytes() <= Frame.MAX_BYTES,
+                "appended frame is too large: " + bytes.readableBytes() + " bytes");
         nextFrame++;
         byte[] copy = ByteBufUtil.getBytes(bytes);
         int start = bytes.readerIndex();
@@ -100,7 +104,7 @@ final class SimulatedLog implements PartitionLog {
             if (!closed) {
                 require(
                         Arrays.equals(copy, ByteBufUtil.getBytes(bytes, start, copy.length)),
-                        "frame " + frame + " was changed after it was handed to the log");
+                        "frame " + frame + " was modified after it was passed to the log");
                 held.remove(bytes);
                 bytes.release();
             }
@@ -108,7 +112,7 @@ final class SimulatedLog implements PartitionLog {
         });
     }
 
-    /** The append has reached the storage nodes, or failed to. */
+    /** Handles an append that has reached the storage nodes or failed in transit. */
     private void arrive(long frame, byte[] bytes, Callback<Done> appended) {
         if (log.writer != epoch) {
             if (store.sabotaged(Sabotage.ACKNOWLEDGE_FENCED)) {
@@ -152,8 +156,8 @@ final class SimulatedLog implements PartitionLog {
 
     @Override
     public void read(long frame, int maxBytes, Callback<List<ByteBuf>> read) {
-        require(frame >= firstFrame, "read of frame " + frame + ", which was truncated");
-        require(frame <= durable, "read of frame " + frame + ", which is not durable");
+        require(frame >= firstFrame, "attempted to read truncated frame " + frame);
+        require(frame <= durable, "attempted to read frame " + frame + " before it was durable");
         store.reads++;
         long last = durable;
         later(() -> {
@@ -161,7 +165,7 @@ final class SimulatedLog implements PartitionLog {
             if (frame < log.first || simulation.chance(faults.read())) {
                 failing(LogException.Kind.UNAVAILABLE, "read failed", read);
             } else if (simulation.chance(faults.corruption()) || isDamaged(frame, last, maxBytes)) {
-                failing(LogException.Kind.CORRUPT, "entry is damaged", read);
+                failing(LogException.Kind.CORRUPT, "entry is corrupt", read);
             } else {
                 answer(() -> read.done(buffers(frame, last, maxBytes)));
             }
@@ -198,7 +202,7 @@ final class SimulatedLog implements PartitionLog {
     public void publish(List<Checkpoint> newest, Callback<Done> published) {
         require(
                 newest.stream().allMatch(c -> c.frame() <= durable),
-                "publication of " + newest + ", which is not durable");
+                "published " + newest + " before the frames were durable");
         metadata(
                 () -> log.checkpoints = newest,
                 () -> {
@@ -210,7 +214,7 @@ final class SimulatedLog implements PartitionLog {
 
     @Override
     public void truncate(long frame, Callback<Done> truncated) {
-        require(frame <= durable + 1, "truncation at frame " + frame + ", which is not durable");
+        require(frame <= durable + 1, "truncated at frame " + frame + ", which is not durable");
         metadata(
                 () -> log.truncate(frame, simulation),
                 () -> {
@@ -220,13 +224,12 @@ final class SimulatedLog implements PartitionLog {
                 truncated);
     }
 
-    /** A compare-and-set of the descriptor, which may fail before or after it took effect. */
+    /** Simulates a compare-and-set on the descriptor, which may fail before or after taking effect. */
     private void metadata(Runnable effect, Runnable success, Callback<Done> callback) {
         later(() -> {
             if (log.epoch != epoch && !store.sabotaged(Sabotage.ADMIT_FENCED_METADATA)) {
                 answer(() -> {
-                    LogException cause =
-                            SimulatedLogStore.failure(LogException.Kind.FENCED, "a newer owner raised the epoch");
+                    LogException cause = SimulatedLogStore.failure(LogException.Kind.FENCED, "fenced by a newer epoch");
                     failure = cause;
                     callback.failed(cause);
                 });
@@ -234,7 +237,7 @@ final class SimulatedLog implements PartitionLog {
                 if (simulation.random().nextBoolean()) {
                     effect.run();
                 }
-                failing(LogException.Kind.UNAVAILABLE, "outcome of a metadata update is unknown", callback);
+                failing(LogException.Kind.UNAVAILABLE, "metadata update failed with unknown outcome", callback);
             } else {
                 effect.run();
                 answer(success);
@@ -257,7 +260,7 @@ final class SimulatedLog implements PartitionLog {
         answer(() -> callback.failed(SimulatedLogStore.failure(kind, what)));
     }
 
-    /** Answers on the owner's loop, after a while, unless the owner has closed the log by then. */
+    /** Responds on the owner's event loop after a random delay, unless the log has been closed. */
     private void answer(Runnable answer) {
         later(() -> loop.execute(() -> {
             if (!closed) {
@@ -268,10 +271,10 @@ final class SimulatedLog implements PartitionLog {
 
     private void require(boolean condition, String violation) {
         if (!loop.inLoop() && simulation.running != null) {
-            throw simulation.violation("the log was called off its owner's loop");
+            throw simulation.violation("log called outside its owner's event loop");
         }
         if (closed || !condition) {
-            throw simulation.violation(closed ? "the log was used after it was closed" : violation);
+            throw simulation.violation(closed ? "log used after close" : violation);
         }
     }
 }

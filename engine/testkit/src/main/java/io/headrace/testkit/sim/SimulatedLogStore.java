@@ -15,32 +15,36 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The logs of a simulated cluster. Many owners of one partition may exist at once; storage keeps the contract of {@link
- * PartitionLog} and nothing beyond it: answers come late and in any order, an append that fails may be stored or not,
- * and what is in flight when a newer owner fences survives or is lost by chance, but always without gaps.
+ * A simulated log store, in which a partition can have several concurrent owners. It provides only the guarantees of
+ * {@link PartitionLog}: responses are delayed and reordered, a failed append may or may not be stored, and appends in
+ * flight during fencing survive at random, though never with gaps.
  *
- * <p>Opening goes through three steps, each a while after the other: the epoch is raised; the former owner is fenced and
- * the surviving frames are established; the new owner is admitted, if no one has raised the epoch since. A former owner
- * may thus have frames acknowledged until the second step.
+ * <p>Opening takes three steps separated by delays: increment the epoch, fence the previous owner and determine the
+ * surviving frames, and admit the new owner if the epoch is unchanged. The previous owner's frames may therefore be
+ * acknowledged until the second step.
  */
 public final class SimulatedLogStore implements LogStore {
     final Simulation simulation;
     final ByteBufAllocator allocator;
     private final Map<String, LogState> logs = new HashMap<>();
 
-    /** Reads of all logs that have begun so far. */
+    /** Number of reads started across all logs. */
     int reads;
 
     private Faults faults = Faults.NONE;
     private Sabotage sabotage = Sabotage.NONE;
 
-    /** @param allocator of the buffers that reads return */
+    /**
+     * Creates an empty store.
+     *
+     * @param allocator allocates the buffers returned by reads
+     */
     public SimulatedLogStore(Simulation simulation, ByteBufAllocator allocator) {
         this.simulation = simulation;
         this.allocator = allocator;
     }
 
-    /** Sets how storage behaves from now on. */
+    /** Sets the faults to inject into subsequent operations. */
     public void faults(Faults faults) {
         this.faults = faults;
     }
@@ -49,7 +53,7 @@ public final class SimulatedLogStore implements LogStore {
         return faults;
     }
 
-    /** Breaks the contract from now on. */
+    /** Sets the contract violation to inject into subsequent operations. */
     public void sabotage(Sabotage sabotage) {
         this.sabotage = sabotage;
     }
@@ -63,47 +67,47 @@ public final class SimulatedLogStore implements LogStore {
         new Opening(state(partition), loop, wanted, opened).start();
     }
 
-    /** How often frames were asked for so far. */
+    /** Returns the number of reads started so far. */
     public int reads() {
         return reads;
     }
 
-    /** From now on a frame cannot be read, nor any others together with it. */
+    /** Corrupts a frame, so that any read that includes it fails. */
     public void damage(String partition, long frame) {
         state(partition).damaged.add(frame);
     }
 
-    /** All frames can be read again. */
+    /** Makes all corrupted frames readable again. */
     public void repair(String partition) {
         state(partition).damaged.clear();
     }
 
-    /** Newest frame that no crash or failure can undo any more; 0 if there is none. */
+    /** Returns the last durable frame, or 0 if there is none. */
     public long durableFrame(String partition) {
         return state(partition).durable;
     }
 
-    /** Oldest frame that can be read. */
+    /** Returns the oldest readable frame. */
     public long firstFrame(String partition) {
         return state(partition).first;
     }
 
-    /** The epoch that the newest opening has taken; its owner need not be admitted yet. */
+    /** Returns the epoch of the latest open attempt, whose owner may not have been admitted yet. */
     public long epoch(String partition) {
         return state(partition).epoch;
     }
 
-    /** The epoch whose appends are accepted, or 0 while a takeover is under way. */
+    /** Returns the epoch that is allowed to append, or 0 during a failover. */
     public long writer(String partition) {
         return state(partition).writer;
     }
 
-    /** The checkpoints that the next owner will recover from, newest first. */
+    /** Returns the checkpoints that the next owner will recover from, newest first. */
     public List<Checkpoint> checkpoints(String partition) {
         return state(partition).checkpoints;
     }
 
-    /** Bytes of a frame that is or was stored, even if it has been truncated since, for checkers; null if there is none. */
+    /** Returns a stored frame for invariant checks, even if it has been truncated, or null if it does not exist. */
     public byte @Nullable [] stored(String partition, long frame) {
         return state(partition).stored.get(frame);
     }
@@ -116,7 +120,7 @@ public final class SimulatedLogStore implements LogStore {
         return new LogException(kind, "simulated: " + what);
     }
 
-    /** One attempt to take a log over. */
+    /** A single attempt to open a log. */
     private final class Opening {
         private final LogState log;
         private final Loop loop;
@@ -137,14 +141,14 @@ public final class SimulatedLogStore implements LogStore {
                     epoch = ++log.epoch;
                     next(this::fence);
                 } else {
-                    fail(LogException.Kind.UNAVAILABLE, "the log is not wanted any more");
+                    fail(LogException.Kind.UNAVAILABLE, "open was cancelled");
                 }
             }));
         }
 
         private void fence() {
             if (log.epoch != epoch) {
-                fail(LogException.Kind.FENCED, "a newer owner raised the epoch");
+                fail(LogException.Kind.FENCED, "fenced by a newer epoch");
                 return;
             }
             log.fence(simulation, faults.survival());
@@ -156,7 +160,7 @@ public final class SimulatedLogStore implements LogStore {
 
         private void admit() {
             if (log.epoch != epoch) {
-                fail(LogException.Kind.FENCED, "a newer owner raised the epoch");
+                fail(LogException.Kind.FENCED, "fenced by a newer epoch");
                 return;
             }
             log.writer = epoch;
@@ -164,7 +168,7 @@ public final class SimulatedLogStore implements LogStore {
             next(() -> loop.execute(() -> opened.done(owner)));
         }
 
-        /** Goes on after a while, or fails: the step before it has taken effect all the same. */
+        /** Runs the next step after a random delay, or fails without undoing the previous step. */
         private void next(Runnable step) {
             simulation.after(faults.delay(simulation.random()), () -> {
                 if (simulation.chance(faults.open() / 4)) {

@@ -5,7 +5,7 @@ import io.headrace.engine.partition.Loop;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/** An event loop in virtual time. It can be paused, like a process in a long garbage collection, and killed. */
+/** An event loop in virtual time. It can be killed, or paused to simulate a long GC pause. */
 public final class SimulatedLoop implements Loop {
     private static final int MAX_HOP_MICROS = 20;
 
@@ -35,12 +35,12 @@ public final class SimulatedLoop implements Loop {
         return simulation.running == this;
     }
 
-    /** Runs nothing for the given virtual time; tasks that arrive meanwhile wait. */
+    /** Pauses the loop for the given virtual time. Tasks submitted during the pause are queued. */
     public void pause(long micros) {
         pausedUntil = Math.max(pausedUntil, simulation.micros() + micros);
     }
 
-    /** Drops all tasks, now and for ever: the process is gone. */
+    /** Simulates process termination by dropping all queued and future tasks. */
     public void kill() {
         killed = true;
         tasks.clear();
@@ -74,7 +74,10 @@ public final class SimulatedLoop implements Loop {
         }
     }
 
-    /** Runs {@code task} at once as if it were on this loop, before all that wait: for what a test does to it from outside. */
+    /**
+     * Runs {@code task} immediately in this loop's context, ahead of any queued tasks. Used by tests to inject external
+     * events.
+     */
     public void runNow(Runnable task) {
         @Nullable SimulatedLoop outer = simulation.running;
         simulation.running = this;

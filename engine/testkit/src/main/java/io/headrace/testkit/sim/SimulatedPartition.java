@@ -24,30 +24,30 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One partition of a simulated cluster, with all its owners: the present one, those that do not know yet that they were
- * replaced, and those that are about to take over. Checks on every event that:
+ * A simulated partition with all its owners: current, stale and starting. Checks the following invariants on every
+ * event:
  *
  * <ul>
- *   <li>no output leaves before the whole batch that it could have observed is stored for good, by that owner's epoch;
- *   <li>what an owner recovers, byte for byte, is what a replay of the whole log from its first frame gives;
- *   <li>each command is answered exactly once, and not at all once it is lost;
- *   <li>no checkpoint is deleted that recovery needs, and the log is not truncated beyond it.
+ *   <li>no output is released until every batch it depends on is durable in that owner's epoch;
+ *   <li>the recovered state is byte-for-byte identical to a full log replay;
+ *   <li>each command completes exactly once, with either a reply or a failure;
+ *   <li>checkpoints and frames needed for recovery are never deleted.
  * </ul>
  */
 public final class SimulatedPartition<C, R> {
     private static final int MIN_TICK_MICROS = 10_000;
     private static final int MAX_TICK_MICROS = 50_000;
 
-    /** Makes state machines, all alike: one for each owner, and some for checkers. */
+    /** Creates identical state machines, one per owner and others for invariant checks. */
     @FunctionalInterface
     public interface Machines<C, R> {
 
         /**
-         * A fresh machine.
+         * Creates a state machine.
          *
-         * @param loop of the owner that this machine is for
-         * @param self submits a command to the very owner that this machine is for, without a reply; does nothing for
-         *     the machines of checkers
+         * @param loop the owner's event loop
+         * @param self submits a command to the same owner without expecting a reply; a no-op for state machines used in
+         *     checks
          */
         StateMachine<C, R> create(Loop loop, Consumer<C> self);
     }
@@ -66,7 +66,7 @@ public final class SimulatedPartition<C, R> {
     private long recoveries;
     private long tickFactor = 1;
 
-    /** For machines that do not submit commands to themselves. */
+    /** Creates a partition whose state machines do not submit commands to themselves. */
     public SimulatedPartition(
             Simulation simulation,
             String name,
@@ -97,17 +97,17 @@ public final class SimulatedPartition<C, R> {
         return machines.create(simulation.loop(name + "#check"), command -> {});
     }
 
-    /** The name of its log. */
+    /** Returns the name of the partition's log. */
     public String name() {
         return name;
     }
 
-    /** Makes owners tick {@code factor} times less often than usual, for long periods in which nothing happens. */
+    /** Multiplies the tick interval by {@code factor}, to speed up long idle periods. */
     public void tickSlowly(long factor) {
         tickFactor = factor;
     }
 
-    /** Starts one more owner on a loop of its own, whatever others there are. It is ticked until it is lost. */
+    /** Starts a new owner on its own event loop, regardless of existing owners. The owner is ticked until it stops. */
     public Owner start() {
         Owner owner = new Owner(simulation.loop(name + "#" + (owners.size() + 1)));
         owners.add(owner);
@@ -119,47 +119,47 @@ public final class SimulatedPartition<C, R> {
         return owner;
     }
 
-    /** Every owner that there ever was, oldest first. */
+    /** Returns all owners started so far, oldest first. */
     public List<Owner> owners() {
         return owners;
     }
 
-    /** The owner that was started last; null before the first. */
+    /** Returns the most recently started owner, or null if there is none. */
     public @Nullable Owner newest() {
         return owners.isEmpty() ? null : owners.get(owners.size() - 1);
     }
 
-    /** Replies and other outputs that have left all owners together. */
+    /** Returns the total number of replies and other outputs released by all owners. */
     public long releases() {
         return releases;
     }
 
-    /** How many owners have begun to serve. */
+    /** Returns the number of owners that have completed recovery. */
     public long recoveries() {
         return recoveries;
     }
 
-    /** Drops every owner, as crashes would. */
+    /** Crashes all owners. */
     public void crashAll() {
         owners.forEach(Owner::crash);
     }
 
-    /** Replays all of the log that is stored for good into a fresh machine. */
+    /** Replays all durable frames into a new state machine. */
     public void replayInto(StateMachine<C, R> fresh) {
         LogReplay whole = new LogReplay(fresh);
         replay(whole, logs.durableFrame(name));
     }
 
-    /** The state that the log implies, as a snapshot. */
+    /** Returns a snapshot of the state produced by replaying the log. */
     public byte[] replayAll() {
         return replayTo(logs.durableFrame(name));
     }
 
-    /** Checks that every command was answered. To be called at the end, when nothing runs any more. */
+    /** Verifies that every command has completed. Call this at the end, once the simulation is idle. */
     public void checkAnswered() {
         for (Owner owner : owners) {
             if (owner.unanswered != 0) {
-                throw simulation.violation(owner + " left " + owner.unanswered + " commands unanswered");
+                throw simulation.violation(owner + " still has " + owner.unanswered + " pending commands");
             }
         }
     }
@@ -182,7 +182,7 @@ public final class SimulatedPartition<C, R> {
         }
     }
 
-    /** One process that owns the partition, or believes so. */
+    /** A simulated process that is a current or stale owner of the partition. */
     public final class Owner implements PartitionListener, CheckedMachine.Judge {
         private final SimulatedLoop loop;
         private final CheckedMachine<C, R> machine;
@@ -221,7 +221,7 @@ public final class SimulatedPartition<C, R> {
                     this);
         }
 
-        /** Sends a command, from anywhere. The reply comes on this owner's loop. */
+        /** Submits a command from any context. The reply is delivered on this owner's event loop. */
         public void submit(C command, ReplyTo<? super R> replyTo) {
             loop.execute(() -> {
                 unanswered++;
@@ -234,7 +234,7 @@ public final class SimulatedPartition<C, R> {
             loop.execute(() -> partition.submit(command, new ReplyTo<>() {
                 @Override
                 public void reply(R reply) {
-                    violated("answered " + command + ", which has no reply");
+                    violated("replied to one-way command " + command);
                 }
 
                 @Override
@@ -242,7 +242,7 @@ public final class SimulatedPartition<C, R> {
             }));
         }
 
-        /** Ends the process between two tasks of its loop. What it had in flight is left to chance. */
+        /** Crashes the process between two event loop tasks. In-flight operations may or may not take effect. */
         public void crash() {
             if (!gone) {
                 gone = true;
@@ -251,12 +251,12 @@ public final class SimulatedPartition<C, R> {
             }
         }
 
-        /** Asks the owner to finish what it has and let go. */
+        /** Closes the partition gracefully. */
         public void close() {
             loop.execute(this::closeNow);
         }
 
-        /** Like {@link #close}, but first prepares the owner for that while it still serves. */
+        /** Like {@link #close}, but drains the partition first. */
         public void handOver() {
             loop.execute(() -> {
                 if (!gone && !leaving) {
@@ -275,37 +275,37 @@ public final class SimulatedPartition<C, R> {
             }
         }
 
-        /** Stops the process for a while, as a long garbage collection does. */
+        /** Pauses the process, simulating a long GC pause. */
         public void pause(long micros) {
             loop.pause(micros);
         }
 
-        /** Commands that arrived and were neither answered nor lost yet. */
+        /** Returns the number of commands received but not yet completed. */
         public int unanswered() {
             return unanswered;
         }
 
-        /** Whether it takes commands, as far as it knows. */
+        /** Returns whether this owner accepts commands. A stale owner may still do so. */
         public boolean isServing() {
             return serving;
         }
 
-        /** Whether it has crashed, closed or lost its log, and knows. */
+        /** Returns whether this owner has crashed, closed or detected the loss of its log. */
         public boolean isGone() {
             return gone;
         }
 
-        /** Why it lost its log; null unless it did. */
+        /** Returns the failure that stopped this owner, or null if there was none. */
         public @Nullable Throwable cause() {
             return cause;
         }
 
-        /** Epoch of its log; 0 before that is open. */
+        /** Returns the log epoch, or 0 if the log is not open yet. */
         public long epoch() {
             return log == null ? 0 : log.epoch();
         }
 
-        /** The whole durable state as this owner has it, committed or not. */
+        /** Returns a snapshot of this owner's durable state, including uncommitted changes. */
         public byte[] snapshot() {
             return LogReplay.snapshot(machine);
         }
@@ -320,7 +320,7 @@ public final class SimulatedPartition<C, R> {
         @Override
         public void lost(Throwable why) {
             if (gone) {
-                violated("told twice that it is lost");
+                violated("reported a failure after it had stopped");
             }
             serving = false;
             gone = true;
@@ -342,7 +342,7 @@ public final class SimulatedPartition<C, R> {
         public void released(long frame, String what) {
             releases++;
             if (gone) {
-                violated(what + " left after the owner was gone");
+                violated("released " + what + " after it had stopped");
             }
             if (frame == 0) {
                 return;
@@ -354,9 +354,10 @@ public final class SimulatedPartition<C, R> {
             }
             byte[] stored = logs.stored(name, last);
             if (stored == null || last > logs.durableFrame(name)) {
-                violated(what + " left although frame " + last + " is not stored for good");
+                violated("released " + what + " before frame " + last + " was durable");
             } else if (last >= firstOwnFrame && LogReplay.epoch(stored) != epoch()) {
-                violated(what + " left although frame " + last + " is of epoch " + LogReplay.epoch(stored));
+                violated("released " + what + " although frame " + last + " belongs to epoch "
+                        + LogReplay.epoch(stored));
             }
         }
 
@@ -368,7 +369,7 @@ public final class SimulatedPartition<C, R> {
         @Override
         public void recovered(byte[] snapshot) {
             if (!Arrays.equals(snapshot, replayTo(firstOwnFrame - 1))) {
-                violated("recovered another state than a replay of frames 1 to " + (firstOwnFrame - 1) + " gives");
+                violated("recovered a state that differs from a replay of frames 1 to " + (firstOwnFrame - 1));
             }
         }
 
@@ -376,7 +377,7 @@ public final class SimulatedPartition<C, R> {
         public void given(long frame, ByteBuf bytes) {
             byte[] stored = frame < firstOwnFrame || epoch() == logs.writer(name) ? logs.stored(name, frame) : null;
             if (stored != null && !bytes.equals(Unpooled.wrappedBuffer(stored))) {
-                violated("was given other bytes for frame " + frame + " than the log has");
+                violated("read bytes for frame " + frame + " that differ from the log");
             }
         }
 
@@ -410,7 +411,7 @@ public final class SimulatedPartition<C, R> {
             public void reply(R reply) {
                 released(observed, "reply " + reply);
                 if (replaced) {
-                    violated("confirmed " + reply + ", which it gave after it had been replaced");
+                    violated("confirmed " + reply + ", which was produced after the owner was fenced");
                 }
                 answer();
                 replyTo.reply(reply);
@@ -424,7 +425,7 @@ public final class SimulatedPartition<C, R> {
 
             private void answer() {
                 if (answered || !loop.inLoop()) {
-                    violated(answered ? "answered a command twice" : "answered off its loop");
+                    violated(answered ? "completed a command twice" : "completed a command outside its event loop");
                 }
                 answered = true;
                 unanswered--;
@@ -432,7 +433,7 @@ public final class SimulatedPartition<C, R> {
         }
     }
 
-    /** Checks that no checkpoint is deleted that the descriptor still names. */
+    /** Verifies that no checkpoint is deleted while the descriptor still references it. */
     private record WatchedCheckpoints(PartitionCheckpoints of, SimulatedPartition<?, ?> partition)
             implements PartitionCheckpoints {
         @Override
@@ -460,7 +461,7 @@ public final class SimulatedPartition<C, R> {
             for (Checkpoint checkpoint : partition.logs.checkpoints(partition.name)) {
                 if (dropped.contains(checkpoint)) {
                     throw partition.simulation.violation(
-                            partition.name + " deletes " + checkpoint + ", which its descriptor names");
+                            partition.name + " deleted " + checkpoint + ", which its descriptor still references");
                 }
             }
             of.published(kept, dropped);
@@ -472,25 +473,26 @@ public final class SimulatedPartition<C, R> {
         }
     }
 
-    /** Checks what the cluster needs to recover: call it after each event. */
+    /** Verifies that all data needed for recovery exists. Call this after each event. */
     public void checkRecoverable() {
         List<Checkpoint> named = logs.checkpoints(name);
-        // With a single checkpoint the log must still be there from its beginning.
+        // With only one checkpoint, the complete log must be retained.
         long oldest = named.size() < PartitionLog.MAX_CHECKPOINTS
                 ? 1
                 : named.get(named.size() - 1).frame() + 1;
         if (logs.firstFrame(name) > oldest) {
             throw simulation.violation(
-                    name + " is truncated to frame " + logs.firstFrame(name) + " but needs " + oldest);
+                    name + " was truncated to frame " + logs.firstFrame(name) + " but recovery needs frame " + oldest);
         }
         for (Checkpoint checkpoint : named) {
             if (checkpoints.stored(checkpoint) == null) {
-                throw simulation.violation(name + " has nothing stored of " + checkpoint);
+                throw simulation.violation(name + " is missing the data for " + checkpoint);
             }
         }
         long needed = named.isEmpty() ? 1 : named.get(0).frame() + 1;
         if (needed < newestNeeded) {
-            throw simulation.violation(name + " has gone back to " + named.get(0) + " after frame " + newestNeeded);
+            throw simulation.violation(
+                    name + " regressed to " + named.get(0) + " after reaching frame " + newestNeeded);
         }
         newestNeeded = needed;
     }

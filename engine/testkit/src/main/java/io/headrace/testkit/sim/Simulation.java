@@ -9,8 +9,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A world with its own time: tasks wait in one queue, ordered by virtual time and then by chance, and run one after the
- * other on the caller's thread. The same seed gives the same run.
+ * A discrete-event simulator. Tasks run sequentially on the caller's thread in virtual time order, with ties broken at
+ * random. The same seed always produces the same run.
  *
  * <pre>{@code
  * Simulation simulation = new Simulation(seed);
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class Simulation {
-    /** Wall-clock time at which every simulation starts: milliseconds since the Unix epoch. */
+    /** Wall-clock start time of every simulation, in milliseconds since the Unix epoch. */
     public static final long START_MILLIS = 1_700_000_000_000L;
 
     private final long seed;
@@ -45,37 +45,37 @@ public final class Simulation {
         return seed;
     }
 
-    /** The source of every choice in this world. */
+    /** Returns the simulation's only source of randomness. */
     public RandomGenerator random() {
         return random;
     }
 
-    /** True with the given probability, 0 to 1. */
+    /** Returns true with the given probability, from 0 to 1. */
     public boolean chance(double probability) {
         return probability > 0 && random.nextDouble() < probability;
     }
 
-    /** Virtual time since the start, in microseconds. */
+    /** Returns the elapsed virtual time, in microseconds. */
     public long micros() {
         return micros;
     }
 
-    /** The wall clock of this world. */
+    /** Returns the simulated wall clock. */
     public Clock clock() {
         return () -> START_MILLIS + micros / 1000;
     }
 
-    /** Tasks that have run so far. */
+    /** Returns the number of tasks run so far. */
     public long steps() {
         return steps;
     }
 
-    /** A new event loop. */
+    /** Creates an event loop. */
     public SimulatedLoop loop(String name) {
         return new SimulatedLoop(this, name);
     }
 
-    /** Runs {@code task} after a delay in virtual microseconds. Tasks of the same instant run in random order. */
+    /** Schedules {@code task} after a delay in virtual microseconds. Tasks due at the same time run in random order. */
     public void after(long delayMicros, Runnable task) {
         events.add(new Event(micros + delayMicros, random.nextInt(), scheduled++, task));
     }
@@ -91,7 +91,7 @@ public final class Simulation {
         try {
             event.task.run();
         } catch (RuntimeException | AssertionError e) {
-            // An error that follows a violation is mostly its consequence.
+            // Report an earlier violation first, since it is usually the root cause.
             check();
             throw e;
         }
@@ -99,7 +99,7 @@ public final class Simulation {
         return true;
     }
 
-    /** Runs until no task is left. More than {@code maxSteps} tasks are a failure: the world does not come to rest. */
+    /** Runs until no tasks remain. Fails if that takes more than {@code maxSteps} tasks. */
     public void runUntilIdle(long maxSteps) {
         for (long left = maxSteps; step(); left--) {
             if (left == 0) {
@@ -108,16 +108,16 @@ public final class Simulation {
         }
     }
 
-    /** Runs until {@code goal} holds. It is a failure if it does not within {@code maxSteps} tasks. */
+    /** Runs until {@code goal} is true. Fails if that takes more than {@code maxSteps} tasks. */
     public void runUntil(BooleanSupplier goal, long maxSteps, String what) {
         for (long left = maxSteps; !goal.getAsBoolean(); left--) {
             if (left == 0 || !step()) {
-                throw violation("never came true: " + what);
+                throw violation("condition not met: " + what);
             }
         }
     }
 
-    /** Runs all tasks that are due within the next {@code durationMicros}, and lets that much time pass. */
+    /** Advances virtual time by {@code durationMicros}, running all tasks that become due. */
     public void runFor(long durationMicros) {
         long end = micros + durationMicros;
         for (Event next = events.peek(); next != null && next.micros <= end; next = events.peek()) {
@@ -127,19 +127,19 @@ public final class Simulation {
     }
 
     /**
-     * Reports that a promise was broken. The error is thrown to the caller and, should code under test swallow it, once
-     * more by {@link #step}.
+     * Records an invariant violation and returns the error for the caller to throw. {@link #step} rethrows it in case
+     * the code under test swallows it.
      */
     public AssertionError violation(String message) {
         AssertionError error = new AssertionError(
-                message + " [at " + micros + " us, step " + steps + "; again with -Dheadrace.seed=" + seed + "]");
+                message + " [at " + micros + " us, step " + steps + "; reproduce with -Dheadrace.seed=" + seed + "]");
         if (violation == null) {
             violation = error;
         }
         return error;
     }
 
-    /** Throws the first violation, if there was any. */
+    /** Throws the first recorded violation, if any. */
     public void check() {
         if (violation != null) {
             throw violation;
@@ -147,7 +147,7 @@ public final class Simulation {
     }
 
     private record Event(long micros, int chance, long number, Runnable task) implements Comparable<Event> {
-        /** Written out instead of made of comparators, since nothing is done more often in a simulation. */
+        /** Avoids chained comparators because this is the simulation's hottest path. */
         @Override
         public int compareTo(Event other) {
             if (micros != other.micros) {

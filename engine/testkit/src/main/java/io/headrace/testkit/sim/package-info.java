@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Deterministic simulation: virtual time, seeded randomness, and simulated durable storage that loses, delays and
- * reorders whatever its contract allows. Everything runs on the one thread that drives {@link
- * io.headrace.testkit.sim.Simulation}; nothing here may sleep, start a thread, or ask the real clock.
+ * Deterministic simulation with virtual time, seeded randomness, and storage that drops, delays and reorders operations
+ * as far as its contract allows. All code runs on the thread that drives the {@link io.headrace.testkit.sim.Simulation}
+ * and must not sleep, start threads or read the system clock.
  */
 @NullMarked
 package io.headrace.testkit.sim;

@@ -17,9 +17,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A base in which a row may by chance be missing from memory whenever it is asked for. It loads no more than it must. */
+/** A base that simulates random cache misses and loads as few rows as its contract allows. */
 public final class ForgetfulBase implements StateBase {
-    /** Few, so that walks need several loads. */
+    /** Kept small so that scans require several loads. */
     private static final int MAX_PART_ROWS = 3;
 
     private final HeapBase rows;
@@ -27,8 +27,10 @@ public final class ForgetfulBase implements StateBase {
     private final Consumer<Runnable> later;
 
     /**
-     * @param rows all rows that it has
-     * @param later runs a load after a while, on the loop of the caller
+     * Creates a base backed by the given rows.
+     *
+     * @param rows the backing rows
+     * @param later schedules a load on the caller's event loop
      */
     public ForgetfulBase(HeapBase rows, BooleanSupplier forgets, Consumer<Runnable> later) {
         this.rows = rows;
@@ -36,7 +38,7 @@ public final class ForgetfulBase implements StateBase {
         this.later = later;
     }
 
-    /** All rows that it has, in memory or not. */
+    /** Returns the backing rows, bypassing the simulated cache. */
     public HeapBase rows() {
         return rows;
     }

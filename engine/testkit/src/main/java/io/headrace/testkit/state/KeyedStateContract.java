@@ -17,12 +17,12 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Contract tests for the store under any {@link KeyedState}. */
+/** Contract tests for {@link KeyedState} implementations. */
 public abstract class KeyedStateContract {
     private KeyedState state;
     private ByteMap map;
 
-    /** A state without any map; called before each test. */
+    /** Creates an empty state. Called before each test. */
     protected abstract KeyedState empty();
 
     @BeforeEach

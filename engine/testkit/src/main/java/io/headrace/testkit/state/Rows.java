@@ -8,18 +8,18 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
 
-/** All rows of a state as one byte array, made without the state's own code for reading them. */
+/** Serializes all rows of a state into a byte array, bypassing the state's own read path. */
 public final class Rows {
     private Rows() {}
 
-    /** All rows of a base. */
+    /** Serializes all rows of a base. */
     public static byte[] of(HeapBase rows) {
         ByteBuf image = Unpooled.buffer();
         rows.image(image);
         return ByteBufUtil.getBytes(image);
     }
 
-    /** The base that {@link #of(HeapBase)} has made the bytes of. */
+    /** Deserializes the output of {@link #of(HeapBase)}. */
     public static HeapBase base(byte[] image) {
         HeapBase rows = new HeapBase();
         HeapBase.read(Unpooled.wrappedBuffer(image), rows::put);
@@ -27,9 +27,9 @@ public final class Rows {
     }
 
     /**
-     * All rows of a state with its layers, which lie on a {@link ForgetfulBase} or on nothing.
+     * Serializes all rows of a state, including its layers. The base must be a {@link ForgetfulBase} or empty.
      *
-     * @param state null for no rows
+     * @param state the state, or null if there are no rows
      */
     public static byte[] of(@Nullable LayeredState state) {
         if (state == null) {

@@ -1,6 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
-/** Contract tests that every keyed state must pass, as a suite to extend. Never part of a server. */
+/** The contract test suite for keyed state implementations. For tests only. */
 @NullMarked
 package io.headrace.testkit.state;
 

@@ -5,32 +5,34 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
-/** Waits until a condition holds. It is checked on the caller's thread: at once, and then less and less often. */
+/** Polls a condition on the caller's thread, first immediately and then at increasing intervals. */
 public final class Eventually {
-    /** So long that only a fault exceeds it, however busy the machine is. */
+    /** Long enough to avoid spurious failures on a heavily loaded machine. */
     private static final Duration PATIENCE = Duration.ofMinutes(5);
 
     private static final long LONGEST_PAUSE_MILLIS = 50;
 
     private Eventually() {}
 
-    /** As {@link #eventually(Object, Callable)}, where the line of the test says enough. */
+    /** Like {@link #eventually(Object, Callable)}, without a description. */
     public static void eventually(Callable<Boolean> condition) {
-        eventually("the condition holds", condition);
+        eventually("condition not met", condition);
     }
 
     /**
-     * Returns when {@code condition} is true.
+     * Waits until {@code condition} is true.
      *
-     * @param what for the message of a failure, and only then made a text; may be a server that has its log as its text
-     * @throws AssertionError after five minutes, at a checked exception of the condition, or if the thread is interrupted
+     * @param what included in the failure message and converted to a string only on failure; for example, a server
+     *     whose {@code toString()} returns its log
+     * @throws AssertionError after five minutes, if the condition throws a checked exception, or if the thread is
+     *     interrupted
      */
     public static void eventually(Object what, Callable<Boolean> condition) {
         long start = System.nanoTime();
         try {
             for (long checks = 1; !condition.call(); checks++) {
                 if (System.nanoTime() - start > PATIENCE.toNanos()) {
-                    throw new AssertionError("waited in vain for " + PATIENCE.toMinutes() + " minutes: " + what);
+                    throw new AssertionError("timed out after " + PATIENCE.toMinutes() + " minutes: " + what);
                 }
                 TimeUnit.MILLISECONDS.sleep(Math.min(checks, LONGEST_PAUSE_MILLIS));
             }

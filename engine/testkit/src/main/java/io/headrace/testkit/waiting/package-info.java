@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * How tests wait for other threads and processes. It blocks its caller, so it must never run on an event loop or in the simulator. It needs
- * nothing but the JDK, as {@code testkit.net}.
+ * Test utilities for waiting on other threads and processes. They block, so they must never run on an event loop or in
+ * the simulator. Like {@code testkit.net}, this package depends only on the JDK.
  */
 @NullMarked
 package io.headrace.testkit.waiting;

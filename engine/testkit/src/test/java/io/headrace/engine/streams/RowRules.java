@@ -23,18 +23,18 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** What no record may do to the state of a {@code streams} partition, whatever command it is for. */
+/** Checks the invariants that every record in a {@code streams} partition must preserve. */
 final class RowRules {
     private final Function<String, AssertionError> violation;
 
-    /** Writers that a stream had when its newest watermark was done with. */
+    /** The writers of each stream at the time its latest watermark emission completed. */
     private final Map<StreamName, List<String>> waitedFor = new HashMap<>();
 
     RowRules(Function<String, AssertionError> violation) {
         this.violation = violation;
     }
 
-    /** Judges a row that is about to be put into {@code state}. */
+    /** Validates a row before it is applied to {@code state}. */
     void put(Row row, State state) {
         if (row instanceof EpochRow r) {
             epoch(r, state);
@@ -57,7 +57,7 @@ final class RowRules {
             require(
                     stream != null && r.nextNumber() > stream.graph.highestNumber(),
                     row,
-                    "segment numbers will be used again");
+                    "segment numbers would be reused");
         }
     }
 
@@ -65,33 +65,33 @@ final class RowRules {
         StreamData stream = state.stream(row.name());
         Epoch epoch = row.epoch();
         if (stream == null) {
-            throw violation.apply(row + ": there is no such stream");
+            throw violation.apply(row + ": stream does not exist");
         }
-        require(epoch.number() == stream.graph.size(), row, "it does not follow epoch " + (stream.graph.size() - 1));
+        require(epoch.number() == stream.graph.size(), row, "epoch does not follow epoch " + (stream.graph.size() - 1));
         double covered = 0;
         for (SegmentRange segment : epoch.segments()) {
-            require(segment.low() == covered && segment.low() < segment.high(), row, "the ranges do not join");
+            require(segment.low() == covered && segment.low() < segment.high(), row, "key ranges are not contiguous");
             covered = segment.high();
         }
-        require(covered == 1, row, "not all keys are covered");
+        require(covered == 1, row, "key space is not fully covered");
         if (epoch.number() == 0) {
             int first = state.firstNumber(row.name());
-            require(epoch.segments().stream().allMatch(s -> number(s) >= first), row, "numbers are used again");
+            require(epoch.segments().stream().allMatch(s -> number(s) >= first), row, "segment numbers are reused");
             return;
         }
         require(
                 epoch.createdMillis() > stream.graph.last().createdMillis(),
                 row,
-                "it is not later than the epoch before");
+                "creation time is not after that of the previous epoch");
         for (SegmentRange segment : epoch.segments()) {
             boolean known = stream.graph.last().contains(segment.id());
             boolean isNew = SegmentName.epochOf(segment.id()) == epoch.number();
             boolean copy = epoch.reference() != epoch.number();
-            require(known || isNew, row, "segment " + segment + " is neither new nor in the epoch before");
+            require(known || isNew, row, "segment " + segment + " is neither new nor in the previous epoch");
             require(
                     known || copy || number(segment) > stream.graph.highestNumber(),
                     row,
-                    "the number of " + segment + " has been used");
+                    "segment " + segment + " reuses a segment number");
         }
     }
 
@@ -102,32 +102,38 @@ final class RowRules {
     private void stream(StreamRow row, @Nullable StreamData known) {
         if (known == null) {
             waitedFor.remove(row.name());
-            require(row.currentEpoch() == 0 && row.state() == Row.StreamState.CREATING, row, "a strange beginning");
+            require(
+                    row.currentEpoch() == 0 && row.state() == Row.StreamState.CREATING,
+                    row,
+                    "new stream must be CREATING in epoch 0");
             return;
         }
         StreamRow before = known.row;
-        require(row.currentEpoch() >= before.currentEpoch(), row, "it goes back to an epoch before");
-        require(row.currentEpoch() < known.graph.size(), row, "there is no such epoch");
-        require(row.nextOrder() >= before.nextOrder(), row, "the order of commits goes back");
-        require(!known.isSealed() || row.state() == Row.StreamState.SEALED, row, "it was sealed");
+        require(row.currentEpoch() >= before.currentEpoch(), row, "current epoch decreased");
+        require(row.currentEpoch() < known.graph.size(), row, "epoch does not exist");
+        require(row.nextOrder() >= before.nextOrder(), row, "commit order decreased");
+        require(!known.isSealed() || row.state() == Row.StreamState.SEALED, row, "stream is already sealed");
         boolean sealing = before.state() == Row.StreamState.SEALING;
         boolean goesOn = row.state() == Row.StreamState.SEALING || row.state() == Row.StreamState.SEALED;
-        require(!sealing || goesOn, row, "it was to be sealed");
+        require(!sealing || goesOn, row, "stream left SEALING without being sealed");
     }
 
     private void truncation(TruncationRow row, @Nullable StreamData stream) {
         if (stream == null) {
-            throw violation.apply(row + ": there is no such stream");
+            throw violation.apply(row + ": stream does not exist");
         }
         StreamCut before = stream.head();
         require(
                 StreamCuts.compare(stream.graph, row.cut(), before) == Order.EQUAL_OR_AFTER,
                 row,
-                "it began at " + before + " already");
-        require(row.sizeBefore() >= stream.sizeBeforeHead(), row, "less is truncated than before");
+                "cut precedes the current head " + before);
+        require(row.sizeBefore() >= stream.sizeBeforeHead(), row, "truncated size decreased");
     }
 
-    /** Where there is a policy without an upper limit, and no client truncates, this is what retention has chosen. */
+    /**
+     * Checks that a policy without a maximum never truncates past a subscriber. Assumes that clients do not truncate
+     * such streams.
+     */
     private void work(Row.WorkRow row, State state) {
         if (!(row.work() instanceof Work.VerifyCut verify) || !(row.subject() instanceof Work.Subject.OfStream of)) {
             return;
@@ -141,19 +147,25 @@ final class RowRules {
             require(
                     StreamCuts.compare(stream.graph, position, verify.cut()) == Order.EQUAL_OR_AFTER,
                     row,
-                    "a subscriber is at " + position);
+                    "cut is past subscriber position " + position);
         }
     }
 
     private void writer(Row.WriterRow row, @Nullable StreamData stream) {
         Row.WriterRow before = stream == null ? null : stream.writers.get(row.writer());
-        require(before == null || before.timestamp() <= row.timestamp(), row, "its time goes back: " + before);
+        require(
+                before == null || before.timestamp() <= row.timestamp(),
+                row,
+                "writer timestamp decreased from " + before);
     }
 
-    /** Who had noted a time before a watermark was decided on is waited for: no writer of these runs is given up. */
+    /**
+     * Checks that a watermark waits for every writer that had already reported a timestamp. Writers never time out in
+     * these simulations.
+     */
     private void mark(Row.MarkRow row, @Nullable StreamData stream) {
         if (stream == null) {
-            throw violation.apply(row + ": there is no such stream");
+            throw violation.apply(row + ": stream does not exist");
         }
         Row.Emitted last = row.last();
         Row.Emitted known = stream.mark == null ? null : stream.mark.last();
@@ -162,7 +174,7 @@ final class RowRules {
                         || (last != null
                                 && last.watermark().lower() >= known.watermark().lower()),
                 row,
-                "the last one was " + known);
+                "latest watermark regressed from " + known);
         if (row.next() == null) {
             waitedFor.put(row.name(), List.copyOf(stream.writers.keySet()));
         } else if (!row.written()) {
@@ -171,44 +183,47 @@ final class RowRules {
     }
 
     private void watermark(Row.MarkRow row, Watermark next, @Nullable Watermark last, StreamData stream) {
-        require(next.lower() <= next.upper(), row, "its bounds are the wrong way round");
+        require(next.lower() <= next.upper(), row, "lower bound exceeds upper bound");
         long newest = stream.writers.values().stream()
                 .mapToLong(Row.WriterRow::timestamp)
                 .max()
                 .orElse(Long.MIN_VALUE);
-        require(next.upper() <= newest, row, "no writer has come so far");
+        require(next.upper() <= newest, row, "upper bound exceeds all writer timestamps");
         if (last == null) {
             return;
         }
-        require(next.lower() > last.lower(), row, "it is no later than the one before");
+        require(next.lower() > last.lower(), row, "lower bound did not advance");
         require(
                 StreamCuts.compare(stream.graph, next.position(), last.position()) == Order.EQUAL_OR_AFTER,
                 row,
-                "its position goes back");
+                "watermark position moved backwards");
         for (String name : waitedFor.getOrDefault(row.name(), List.of())) {
             Row.WriterRow writer = stream.writers.get(name);
-            require(writer == null || writer.timestamp() >= next.lower(), row, "it is later than " + writer);
-            require(writer == null || writer.timestamp() > last.lower(), row, writer + " should be waited for");
+            require(
+                    writer == null || writer.timestamp() >= next.lower(),
+                    row,
+                    "lower bound exceeds the timestamp of " + writer);
+            require(writer == null || writer.timestamp() > last.lower(), row, "watermark did not wait for " + writer);
         }
     }
 
     private void transaction(TransactionRow row, State state) {
         StreamData stream = state.stream(row.name());
         if (stream == null) {
-            throw violation.apply(row + ": there is no such stream");
+            throw violation.apply(row + ": stream does not exist");
         }
-        require(state.completed.find(row.name(), row.id()) == null, row, "it had ended");
+        require(state.completed.find(row.name(), row.id()) == null, row, "transaction has already completed");
         TransactionRow before = stream.transactions.get(row.id());
         if (before == null) {
-            require(row.state() == TransactionState.OPEN, row, "a strange beginning");
+            require(row.state() == TransactionState.OPEN, row, "new transaction must be OPEN");
         } else if (before.state() != row.state()) {
-            require(before.state() == TransactionState.OPEN, row, "its end had been decided: " + before);
+            require(before.state() == TransactionState.OPEN, row, "transaction outcome was already decided: " + before);
             stream.committing
                     .values()
                     .forEach(orders -> require(
                             orders.isEmpty() || row.order() == 0 || orders.lastKey() < row.order(),
                             row,
-                            "a later commit comes first"));
+                            "commit is ordered before an earlier commit"));
         }
     }
 
@@ -216,12 +231,15 @@ final class RowRules {
         StreamData stream = state.stream(row.name());
         TransactionRow before = stream == null ? null : stream.transactions.get(row.id());
         TransactionState expected = row.committed() ? TransactionState.COMMITTING : TransactionState.ABORTING;
-        require(before != null && before.state() == expected, row, "it was " + before);
+        require(
+                before != null && before.state() == expected,
+                row,
+                "outcome does not match the previous state " + before);
     }
 
     private void require(boolean condition, Row row, String why) {
         if (!condition) {
-            throw violation.apply("the row " + row + " must not be: " + why);
+            throw violation.apply("row " + row + " violates an invariant: " + why);
         }
     }
 }

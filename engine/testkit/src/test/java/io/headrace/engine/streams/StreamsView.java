@@ -15,16 +15,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/** The state of a {@code streams} partition, for checkers: written for them, not shared with the code under test. */
+/** A view of a {@code streams} partition's state for checkers, implemented independently of the code under test. */
 public final class StreamsView {
 
     /**
      * A stream.
      *
-     * @param epochs segments of each, from epoch 0 to the current one
-     * @param head where it begins: segment to offset; empty if it was never truncated
-     * @param transactions those that have not ended
-     * @param subscribers by {@code scope/group}
+     * @param epochs the segments of each epoch, from 0 to the current one
+     * @param head the head offsets by segment ID; empty if the stream was never truncated
+     * @param transactions the transactions in progress
+     * @param subscribers the subscriptions, keyed by {@code scope/group}
      */
     public record Stream(
             StreamName name,
@@ -34,7 +34,7 @@ public final class StreamsView {
             Map<UUID, TransactionState> transactions,
             Map<String, Subscription> subscribers) {
 
-        /** Segments that have not been truncated as a whole, by id. */
+        /** Returns the segments that are not fully truncated, keyed by ID. */
         public SortedMap<Long, SegmentRange> present() {
             SortedMap<Long, SegmentRange> present = new TreeMap<>();
             epochs.forEach(epoch -> epoch.forEach(segment -> {
@@ -49,14 +49,14 @@ public final class StreamsView {
             if (head.isEmpty() || head.containsKey(segment.id())) {
                 return false;
             }
-            // What serves a key later has a higher epoch, and so a higher id.
+            // Later segments for a key have a higher epoch and therefore a higher ID.
             return epochs.stream()
                     .flatMap(List::stream)
                     .filter(s -> head.containsKey(s.id()) && s.overlaps(segment))
                     .allMatch(s -> s.id() > segment.id());
         }
 
-        /** The segments that served a key, oldest first. */
+        /** Returns the segments that have covered a key, oldest first. */
         public List<SegmentRange> chain(double key) {
             List<SegmentRange> chain = new ArrayList<>();
             for (List<SegmentRange> epoch : epochs) {
@@ -70,7 +70,7 @@ public final class StreamsView {
         }
     }
 
-    /** What a stream knows of a reader group that has a say in its retention. */
+    /** A reader group's retention subscription to a stream. */
     public record Subscription(UUID groupId, long generation) {}
 
     private final State state;
@@ -79,7 +79,7 @@ public final class StreamsView {
         this.state = state;
     }
 
-    /** What is not at rest: unfinished work, and streams in between. */
+    /** Describes all work in progress and all resources in a transitional state. */
     public List<String> unfinished() {
         List<String> unfinished = new ArrayList<>();
         state.forEachRow(row -> {
@@ -98,10 +98,10 @@ public final class StreamsView {
         return unfinished;
     }
 
-    /** Streams that have watermarks, streams that retention has truncated, and decisions that load has led to. */
+    /** Counts of streams with watermarks, streams truncated by retention, and auto-scaling decisions. */
     public record Signs(int watermarked, int retained, int decisions) {}
 
-    /** What time and load have brought about. */
+    /** Counts the effects of watermarking, retention and auto-scaling. */
     public Signs signs() {
         int[] counts = new int[3];
         state.forEachRow(row -> {
@@ -117,7 +117,7 @@ public final class StreamsView {
         return new Signs(counts[0], counts[1], counts[2]);
     }
 
-    /** All streams, internal ones too. */
+    /** Returns all streams, including internal ones. */
     public List<Stream> streams() {
         List<Stream> streams = new ArrayList<>();
         for (ScopeData scope : state.scopes.values()) {
@@ -140,7 +140,7 @@ public final class StreamsView {
         return new Stream(data.name(), data.isSealed(), epochs, head, transactions, subscribers);
     }
 
-    /** Names of all segments that should exist. */
+    /** Returns the names of all segments that should exist. */
     public SortedSet<String> segments() {
         SortedSet<String> names = new TreeSet<>();
         for (Stream stream : streams()) {

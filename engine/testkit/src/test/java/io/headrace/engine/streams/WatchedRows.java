@@ -8,7 +8,9 @@ import io.headrace.testkit.sim.ForwardingMachine;
 import io.netty.buffer.ByteBuf;
 import java.util.function.Function;
 
-/** Follows the rows of a {@code streams} partition beside its machine, and judges each before the machine gets it. */
+/**
+ * Wraps a {@code streams} state machine, keeps a shadow copy of its state, and validates each row before it is applied.
+ */
 public final class WatchedRows extends ForwardingMachine<StreamCommand, StreamReply> {
     private final RowRules rules;
     private State state = new State();
@@ -47,7 +49,7 @@ public final class WatchedRows extends ForwardingMachine<StreamCommand, StreamRe
         super.restore(in);
     }
 
-    /** What its rows say at present. */
+    /** Returns a view of the current state. */
     public StreamsView view() {
         return new StreamsView(state);
     }

@@ -10,7 +10,7 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Histories of registers that are known to be good or bad. */
+/** Tests the checker with register histories that are known to be linearizable or not. */
 class LinearizabilityCheckerTest {
 
     private sealed interface Input {
@@ -21,7 +21,7 @@ class LinearizabilityCheckerTest {
         record Swap(int from, int to) implements Input {}
     }
 
-    /** A register that begins with 0. Outputs: the value read, or for a swap 1 for success and 0 for failure. */
+    /** A register with initial value 0. A read outputs the value; a swap outputs 1 on success and 0 on failure. */
     private static final SequentialModel<Integer, Input, Integer> REGISTER = new SequentialModel<>() {
         @Override
         public Integer initial() {
@@ -156,7 +156,7 @@ class LinearizabilityCheckerTest {
                 .contains("output=1");
     }
 
-    /** Runs a register by chance, with overlapping calls and lost answers; then spoils one answer. */
+    /** Generates random histories with overlapping calls and lost responses, then corrupts one response. */
     @Test
     void longHistories() {
         int spoiled = 0;
@@ -167,7 +167,7 @@ class LinearizabilityCheckerTest {
             long now = 0;
             for (int i = 1; i <= 60; i++) {
                 now += 10;
-                // The call takes effect now, between its beginning and its answer; no two moments are the same.
+                // The call takes effect now, between its invocation and response. All timestamps are distinct.
                 long from = (now - random.nextInt(40)) * 1000 + 2L * i;
                 long to = (now + 1 + random.nextInt(40)) * 1000 + 2L * i + 1;
                 int kind = random.nextInt(10);

@@ -30,7 +30,7 @@ class ConfirmedReplyTest {
         assertThat(framesForMissing(true)).isZero();
     }
 
-    /** Frames that an idle partition logs to say that something is missing. */
+    /** Returns the number of frames that an idle partition logs to confirm a "missing" reply. */
     private long framesForMissing(boolean soleOwner) {
         var partition = new SimulatedPartition<JournalCommand, JournalReply>(
                 simulation,
@@ -42,7 +42,7 @@ class ConfirmedReplyTest {
                 }),
                 new PartitionOptions(
                         1, 8L << 20, MemoryBudget.NONE, 2L << 20, 1 << 20, 50_000, 1 << 20, 600_000, soleOwner));
-        // The machine logs something now and then, as time passes: not in this test.
+        // Slow down ticks to suppress the state machine's background records.
         partition.tickSlowly(1_000);
         var owner = partition.start();
         simulation.runUntil(owner::isServing, MAX_STEPS, "serving");

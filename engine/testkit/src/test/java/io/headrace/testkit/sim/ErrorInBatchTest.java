@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class ErrorInBatchTest {
     private static final long MAX_STEPS = 100_000;
 
-    /** Three of them take more than a frame. */
+    /** Three entries of this size exceed one frame. */
     private static final int ENTRY_BYTES = 400_000;
 
     private final Simulation simulation = new Simulation(11);
@@ -31,7 +31,7 @@ class ErrorInBatchTest {
                         @Override
                         public void apply(int type, ByteBuf body, long frame, int offset) {
                             if (memoryIsShort && ++applied == 3) {
-                                throw new OutOfMemoryError("as the test wants it");
+                                throw new OutOfMemoryError("injected failure");
                             }
                             super.apply(type, body, frame, offset);
                         }
@@ -40,20 +40,20 @@ class ErrorInBatchTest {
 
     @Test
     void halfOfABatchIsNeverCommitted() {
-        // The machine logs something now and then, as time passes: not in this test.
+        // Slow down ticks to suppress the state machine's background records.
         partition.tickSlowly(1_000);
         var first = partition.start();
         simulation.runUntil(first::isServing, MAX_STEPS, "serving");
         memoryIsShort = true;
         first.submit(new JournalCommand.Add(1, 1, 5, ENTRY_BYTES), ReplyTo.none());
-        simulation.runUntil(first::isGone, MAX_STEPS, "it is lost");
+        simulation.runUntil(first::isGone, MAX_STEPS, "first owner fails");
         assertThat(first.cause()).isInstanceOf(OutOfMemoryError.class);
 
         memoryIsShort = false;
         var second = partition.start();
         simulation.runUntil(second::isServing, MAX_STEPS, "serving");
         second.submit(new JournalCommand.Add(1, 1, 5, ENTRY_BYTES), ReplyTo.none());
-        simulation.runUntil(() -> second.unanswered() == 0, MAX_STEPS, "it is done now");
+        simulation.runUntil(() -> second.unanswered() == 0, MAX_STEPS, "retried command completes");
         partition.crashAll();
         simulation.runUntilIdle(MAX_STEPS);
         partition.checkAnswered();

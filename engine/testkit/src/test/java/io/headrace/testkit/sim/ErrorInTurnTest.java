@@ -14,7 +14,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Whatever goes wrong in a turn, and whenever: who sent the command is answered once. The simulation checks that. */
+/** Injects failures at different points in a turn. The simulation verifies that each command completes exactly once. */
 class ErrorInTurnTest {
     private static final long MAX_STEPS = 100_000;
     private static final JournalCommand CHANGE = new JournalCommand.Add(1, 1, 1, 100);
@@ -75,20 +75,20 @@ class ErrorInTurnTest {
 
     @Test
     void aChangeThatFailsAfterItsReply() {
-        afterReply = new IllegalStateException("as the test wants it");
+        afterReply = new IllegalStateException("injected failure");
         assertThat(isLostAfter(CHANGE)).isTrue();
     }
 
     @Test
     void aLookThatFailsAfterItsReply() {
-        afterReply = new IllegalStateException("as the test wants it");
+        afterReply = new IllegalStateException("injected failure");
         assertThat(isLostAfter(LOOK)).isFalse();
     }
 
     @Test
     void aLookThatMustNotFail() {
         mustSucceed = true;
-        beforeReply = new IllegalStateException("as the test wants it");
+        beforeReply = new IllegalStateException("injected failure");
         assertThat(isLostAfter(LOOK)).isTrue();
     }
 
@@ -101,7 +101,7 @@ class ErrorInTurnTest {
 
     @Test
     void aChangeThatFailsBeforeItsReply() {
-        beforeReply = new IllegalStateException("as the test wants it");
+        beforeReply = new IllegalStateException("injected failure");
         assertThat(isLostAfter(CHANGE)).isTrue();
     }
 
@@ -111,16 +111,16 @@ class ErrorInTurnTest {
         assertThat(isLostAfter(CHANGE)).isTrue();
     }
 
-    /** One of those who wait in the machine may fail when it is told. */
+    /** A callback held by the state machine may throw when it is notified of the failure. */
     @Test
     void aChangeAfterWhichTheEndFails() {
-        beforeReply = new IllegalStateException("as the test wants it");
-        atTheEnd = new IllegalStateException("as the test wants it, too");
+        beforeReply = new IllegalStateException("injected failure");
+        atTheEnd = new IllegalStateException("injected cleanup failure");
         assertThat(isLostAfter(CHANGE)).isTrue();
     }
 
     private boolean isLostAfter(JournalCommand command) {
-        // The machine logs something now and then, as time passes: not in this test.
+        // Slow down ticks to suppress the state machine's background records.
         partition.tickSlowly(1_000);
         var owner = partition.start();
         simulation.runUntil(owner::isServing, MAX_STEPS, "serving");

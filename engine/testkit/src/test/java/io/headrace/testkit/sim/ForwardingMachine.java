@@ -8,7 +8,7 @@ import io.headrace.engine.state.LayeredState;
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
-/** Hands everything on to another machine, for mutants that change one thing. */
+/** Forwards all calls to another state machine. Mutants override individual methods. */
 public class ForwardingMachine<C, R> implements StateMachine<C, R> {
     private final StateMachine<C, R> machine;
 

@@ -11,23 +11,23 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that adds numbered operations, several at a time, and remembers every answer. When its owner is lost it asks
- * the next one for its last operation and goes on behind that: each operation must end up in the journal once.
+ * A client that pipelines numbered operations and records every reply. After a failover it queries its last operation
+ * and resumes from there. Each operation must appear in the journal exactly once.
  */
 final class JournalClient {
 
-    /** What all clients of one journal know together. */
+    /** Observations shared by all clients of a journal. */
     static final class History {
-        /** Digest of every version that any owner ever showed to any client. */
+        /** The digest of every version observed by any client. */
         final Map<Long, Long> chains = new HashMap<>();
 
-        /** Newest version that owners of an epoch have shown, by epoch. */
+        /** The highest version observed in each epoch. */
         final Map<Long, Long> shown = new HashMap<>();
 
-        /** Versions of entries that were confirmed, with what they hold. */
+        /** The acknowledged entries, with their versions and contents. */
         final List<Confirmed> confirmed = new ArrayList<>();
 
-        /** Probability that a look becomes a trim. */
+        /** Probability that a client sends a trim instead of a read. */
         double trims;
 
         long trimmedTo = 1;
@@ -79,12 +79,12 @@ final class JournalClient {
         this.quota = quota;
     }
 
-    /** Runs until the quota of operations is confirmed. */
+    /** Starts the client, which runs until its quota of operations is acknowledged. */
     void start() {
         simulation.after(random.nextInt(2_000), this::act);
     }
 
-    /** Leaves out what has not been sent yet. */
+    /** Skips the operations that have not been sent yet. */
     void finish() {
         quota = Math.min(quota, next - 1);
     }
@@ -124,7 +124,7 @@ final class JournalClient {
         if (serving.isEmpty()) {
             return;
         }
-        // Mostly the newest one; a stale directory may still name a former owner.
+        // Usually pick the newest owner, but sometimes simulate stale routing to a previous one.
         var chosen = serving.get(random.nextInt(8) == 0 ? random.nextInt(serving.size()) : serving.size() - 1);
         owner = chosen;
         connecting = true;
@@ -147,7 +147,7 @@ final class JournalClient {
             inFlight--;
             JournalReply.State state = (JournalReply.State) reply;
             if (state.lastOperation() < operation) {
-                throw simulation.violation("operation " + operation + " was not done: " + state);
+                throw simulation.violation("operation " + operation + " was not applied: " + state);
             }
             if (state.lastOperation() == operation) {
                 for (int part = 0; part < parts; part++) {
@@ -182,10 +182,10 @@ final class JournalClient {
             }
             payload.bytes().release();
             if (!right) {
-                throw simulation.violation(by + " has other bytes for " + entry);
+                throw simulation.violation(by + " returned the wrong payload for " + entry);
             }
         } else if (reply instanceof JournalReply.Missing missing && entry.version >= history.trimmedTo) {
-            throw simulation.violation(by + " says " + missing + " of " + entry);
+            throw simulation.violation(by + " returned " + missing + " for " + entry);
         }
     }
 
@@ -221,12 +221,12 @@ final class JournalClient {
 
     private void checkState(JournalReply.State state, long epoch, long atLeast) {
         if (state.version() < atLeast) {
-            throw simulation.violation(
-                    "epoch " + epoch + " shows version " + state.version() + " after " + atLeast + " was shown");
+            throw simulation.violation("epoch " + epoch + " returned version " + state.version() + " after version "
+                    + atLeast + " had been observed");
         }
         Long before = history.chains.putIfAbsent(state.version(), state.chain());
         if (before != null && before != state.chain()) {
-            throw simulation.violation("two histories were shown up to version " + state.version());
+            throw simulation.violation("histories diverge at or before version " + state.version());
         }
         history.shown.merge(epoch, state.version(), Math::max);
     }

@@ -1,24 +1,24 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.testkit.sim;
 
-/** What can be asked of a {@link JournalMachine}. */
+/** Commands for a {@link JournalMachine}. */
 sealed interface JournalCommand {
 
     /**
-     * Adds entries to the journal, all or none. Numbers of one client follow each other; an operation that is there
-     * already is confirmed and not repeated.
+     * Adds entries to the journal atomically. Operation numbers are consecutive per client; a duplicate is acknowledged
+     * but not reapplied.
      *
-     * @param parts number of entries, each one record
-     * @param partBytes payload of each
+     * @param parts the number of entries, each logged as one record
+     * @param partBytes the payload size per entry
      */
     record Add(int client, long operation, int parts, int partBytes) implements JournalCommand {}
 
-    /** Asks for the state, and for the last operation of a client. */
+    /** Queries the state and the client's last operation. */
     record Observe(int client) implements JournalCommand {}
 
     /** Reads an entry's payload. */
     record ReadBack(long version) implements JournalCommand {}
 
-    /** Gives up the entries below a version. */
+    /** Discards the entries below a version. */
     record Trim(long version) implements JournalCommand {}
 }

@@ -17,8 +17,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The smallest state machine that uses everything the kernel offers: batches of any size, state that depends on the order
- * of all records and on where they stand, payloads left in the log, observed time and randomness, background records.
+ * A minimal state machine that exercises every partition feature: batches of any size, state that depends on record
+ * order and position, payloads left in the log, time, randomness and background records.
  */
 class JournalMachine implements StateMachine<JournalCommand, JournalReply> {
     private static final int PART = 1;
@@ -36,7 +36,7 @@ class JournalMachine implements StateMachine<JournalCommand, JournalReply> {
     private final TreeMap<Integer, Long> lastOperations = new TreeMap<>();
     private final TreeMap<Long, Entry> entries = new TreeMap<>();
 
-    // Volatile: not part of the snapshot.
+    // Transient state, not part of the snapshot.
     private final Map<Long, Long> chains = new TreeMap<>();
     private int partsMissing;
     private long notesLogged;
@@ -86,18 +86,18 @@ class JournalMachine implements StateMachine<JournalCommand, JournalReply> {
         return new JournalReply.State(version, chain, lastOperation(client));
     }
 
-    /** The last operation of a client; 0 if it has none. */
+    /** Returns the client's last operation, or 0 if there is none. */
     long lastOperation(int client) {
         return lastOperations.getOrDefault(client, 0L);
     }
 
-    /** The digest after the record that made {@code version}; null if this machine has not seen it. */
+    /** Returns the digest at {@code version}, or null if this instance has not applied that record. */
     @Nullable
     Long chainAt(long version) {
         return chains.get(version);
     }
 
-    /** Byte {@code index} of a payload. */
+    /** Returns the expected payload byte at {@code index}. */
     static byte payload(int client, long operation, int part, int index) {
         return (byte) (client * 31L + operation * 7 + part * 3L + index);
     }
@@ -137,7 +137,8 @@ class JournalMachine implements StateMachine<JournalCommand, JournalReply> {
                 lastOperations.put(client, operation);
                 partsMissing = parts;
             } else if (parts - partsMissing != part) {
-                violated.accept("part " + part + " of " + parts + " came when " + partsMissing + " were missing");
+                violated.accept(
+                        "unexpected part " + part + " of " + parts + " with " + partsMissing + " parts remaining");
             }
             partsMissing--;
             entries.put(
@@ -149,15 +150,15 @@ class JournalMachine implements StateMachine<JournalCommand, JournalReply> {
         }
     }
 
-    /** Forgets a client's last operation, as a mutant would. */
+    /** Clears a client's last operation. Used by mutants. */
     final void forget(int client) {
         lastOperations.remove(client);
     }
 
-    /** Nobody may ever see half of a batch. */
+    /** Verifies that no partial batch is visible. */
     final void whole() {
         if (partsMissing != 0) {
-            violated.accept("half of a batch is visible: " + partsMissing + " parts are missing");
+            violated.accept("partial batch is visible: " + partsMissing + " parts are missing");
         }
     }
 

@@ -3,25 +3,25 @@ package io.headrace.testkit.sim;
 
 import io.netty.buffer.ByteBuf;
 
-/** What a {@link JournalMachine} answers. */
+/** Replies from a {@link JournalMachine}. */
 sealed interface JournalReply {
 
     /**
-     * The state when the command was executed, with what it did itself.
+     * The state after the command was executed.
      *
-     * @param version number of records applied so far
-     * @param chain digest of them all
-     * @param lastOperation of the client that asked, 0 if it has none
+     * @param version the number of records applied so far
+     * @param chain the digest of all applied records
+     * @param lastOperation the requesting client's last operation, or 0 if there is none
      */
     record State(long version, long chain, long lastOperation) implements JournalReply {}
 
-    /** The receiver releases the bytes. */
+    /** An entry's payload, which the receiver must release. */
     record Payload(ByteBuf bytes) implements JournalReply {}
 
     /**
-     * There is no such entry.
+     * The entry does not exist.
      *
-     * @param firstVersion below this, entries were given up
+     * @param firstVersion the version below which entries have been trimmed
      */
     record Missing(long version, long firstVersion) implements JournalReply {}
 }

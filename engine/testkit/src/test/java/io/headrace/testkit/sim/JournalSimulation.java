@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/** A whole run of the journal: several clients, chaos, healing, and the final verdict. */
+/** Runs several journal clients under fault injection, then lets the partition recover and verifies the result. */
 final class JournalSimulation {
     final Simulation simulation;
     final PartitionSimulation<JournalCommand, JournalReply> world;
@@ -47,13 +47,14 @@ final class JournalSimulation {
         world.partition.replayInto(truth);
         history.chains.forEach((version, chain) -> {
             if (version > 0 && !chain.equals(truth.chainAt(version))) {
-                throw simulation.violation("version " + version + " was shown and is not in the log");
+                throw simulation.violation("version " + version + " was observed but is not in the log");
             }
         });
         for (JournalClient client : clients) {
             if (truth.lastOperation(client.client()) < client.acknowledged()) {
-                throw simulation.violation("client " + client.client() + " lost its operation " + client.acknowledged()
-                        + "; its last one is " + truth.lastOperation(client.client()));
+                throw simulation.violation(
+                        "acknowledged operation " + client.acknowledged() + " of client " + client.client()
+                                + " was lost; last logged operation is " + truth.lastOperation(client.client()));
             }
         }
         if (history.answers == 0 || world.partition.recoveries() == 0) {

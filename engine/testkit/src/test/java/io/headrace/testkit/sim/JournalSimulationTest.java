@@ -17,7 +17,7 @@ class JournalSimulationTest {
             totals[1] += run.history.payloads;
             totals[2] += run.world.partition.recoveries();
         });
-        assertThat(totals).as("answers, payloads read, recoveries").doesNotContain(0);
+        assertThat(totals).as("replies, payloads read, recoveries").doesNotContain(0);
     }
 
     @Test

@@ -3,7 +3,7 @@ package io.headrace.testkit.sim;
 
 import java.util.random.RandomGenerator;
 
-/** What the owners of one partition suffer: they crash, stall, close and are replaced while they run. */
+/** Randomly crashes, pauses, closes and replaces the owners of one partition. */
 public final class Misfortune {
     private final Simulation simulation;
     private final SimulatedPartition<?, ?> partition;
@@ -13,8 +13,10 @@ public final class Misfortune {
     private boolean ended;
 
     /**
-     * @param paceMicros something happens so often, or twice as often on average
-     * @param changeFaults makes storage fail in another way
+     * Creates a fault injector.
+     *
+     * @param paceMicros the maximum interval between faults; the average is half of this
+     * @param changeFaults switches to a different set of storage faults
      */
     public Misfortune(
             Simulation simulation, SimulatedPartition<?, ?> partition, int paceMicros, Runnable changeFaults) {
@@ -30,7 +32,7 @@ public final class Misfortune {
         simulation.after(0, this::keepUp);
     }
 
-    /** Nothing happens any more, and no owner is started. */
+    /** Stops injecting faults and starting owners. */
     public void end() {
         ended = true;
     }
@@ -63,7 +65,7 @@ public final class Misfortune {
         simulation.after(random.nextInt(paceMicros), this::strike);
     }
 
-    /** What a cluster does: sees to it that there is an owner. */
+    /** Ensures that the partition has an owner, as a real cluster would. */
     private void keepUp() {
         if (ended) {
             return;

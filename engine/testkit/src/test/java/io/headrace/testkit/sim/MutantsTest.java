@@ -28,18 +28,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Breaks one thing at a time, on purpose, and expects the simulation to notice: a checker that never bites proves nothing. */
+/** Validates the invariant checks by injecting one bug at a time and expecting the simulation to detect it. */
 class MutantsTest {
     private static final int SEEDS = 60;
 
-    /** The segments machine's record of an append, and where in it the writer's number stands. */
+    /** The type of the segment append record, and the offset of the writer's event number within it. */
     private static final int APPEND = 2;
 
     private static final int APPEND_NUMBER_AT = 33;
 
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
 
-    /** A run that is cut short by a violation drops its buffers. */
+    /** A run aborted by a violation does not release its buffers. */
     @BeforeEach
     void leaksDoNotMatter() {
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
@@ -259,7 +259,7 @@ class MutantsTest {
         assertThat(noticed).as("violations within %d seeds", SEEDS).isNotEmpty();
     }
 
-    /** Lets every reply go at once. */
+    /** Sends replies without waiting for a commit. */
     private static final class HastyTurn<C, R> extends ForwardingTurn<C, R> {
         HastyTurn(Turn<C, R> turn) {
             super(turn);

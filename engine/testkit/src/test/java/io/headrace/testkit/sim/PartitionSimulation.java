@@ -11,8 +11,8 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * One partition under fire: its owners crash, stall, close and are replaced while they run, and storage fails. After a
- * while everything heals, and what is left must come to an end.
+ * Runs one partition while storage fails and owners crash, pause, close and are replaced. Once the faults stop, all
+ * remaining work must complete.
  */
 final class PartitionSimulation<C, R> {
     private static final long MAX_STEPS = 1_000_000;
@@ -31,7 +31,7 @@ final class PartitionSimulation<C, R> {
         this(simulation, (loop, self) -> machines.get(), faults -> {});
     }
 
-    /** @param others is given the faults of further storage */
+    /** @param others applies the supplied faults to any additional storage */
     PartitionSimulation(
             Simulation simulation, SimulatedPartition.Machines<C, R> machines, Consumer<Supplier<Faults>> others) {
         this.others = others;
@@ -54,7 +54,7 @@ final class PartitionSimulation<C, R> {
         this.misfortune = new Misfortune(simulation, partition, pace, this::changeFaults);
     }
 
-    /** Lets owners and storage fail for a while of virtual time. */
+    /** Injects owner and storage faults for the given virtual time. */
     void chaos(long micros) {
         changeFaults();
         misfortune.start();
@@ -66,33 +66,33 @@ final class PartitionSimulation<C, R> {
                     return simulation.micros() >= end;
                 },
                 MAX_STEPS,
-                "the end of the chaos");
+                "fault injection phase ends");
     }
 
-    /** Ends all faults, starts a last owner and waits for {@code done}; that owner must not be lost again. */
+    /** Stops all faults, starts a final owner and waits for {@code done}. The final owner must not fail. */
     void heal(BooleanSupplier done) {
         misfortune.end();
         Faults slow = random.nextBoolean() ? Faults.NONE : Faults.slow(random);
         logs.faults(slow);
         checkpoints.faults(slow);
         others.accept(() -> slow);
-        // Takeovers that are under way come to an end, and none can disturb the last one.
+        // Let in-progress failovers finish so that they cannot fence the final owner.
         simulation.runFor(SETTLE_MICROS);
         var last = partition.start();
         simulation.runUntil(
                 () -> {
                     partition.checkRecoverable();
                     if (last.isGone()) {
-                        throw simulation.violation(last + " was lost without a fault: " + last.cause());
+                        throw simulation.violation(last + " failed without an injected fault: " + last.cause());
                     }
                     return last.isServing() && done.getAsBoolean() && last.unanswered() == 0;
                 },
                 MAX_STEPS,
-                "all is done after all has healed");
+                "all work completes after faults stop");
         last.close();
-        simulation.runUntil(last::isGone, MAX_STEPS, "the last owner has closed");
+        simulation.runUntil(last::isGone, MAX_STEPS, "final owner closes");
         if (!Arrays.equals(last.snapshot(), partition.replayAll())) {
-            throw simulation.violation("the closed owner's state is not what its log implies");
+            throw simulation.violation("state of the closed owner differs from a log replay");
         }
         partition.crashAll();
         simulation.runUntilIdle(MAX_STEPS);

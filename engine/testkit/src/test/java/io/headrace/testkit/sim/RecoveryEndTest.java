@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class RecoveryEndTest {
     private static final long MAX_STEPS = 100_000;
 
-    /** More than is read at a time. */
+    /** Enough entries to require more than one log read. */
     private static final int ENTRIES = 25;
 
     private static final int ENTRY_BYTES = 200_000;
@@ -19,7 +19,7 @@ class RecoveryEndTest {
     private final Simulation simulation = new Simulation(8);
     private final SimulatedLogStore logs = new SimulatedLogStore(simulation, PooledByteBufAllocator.DEFAULT);
 
-    /** @param checkpointBytes after so much in the log comes a checkpoint */
+    /** @param checkpointBytes the number of logged bytes that triggers a checkpoint */
     private SimulatedPartition<JournalCommand, JournalReply> partition(long checkpointBytes) {
         return new SimulatedPartition<>(
                 simulation,
@@ -45,8 +45,8 @@ class RecoveryEndTest {
 
         logs.sabotage(Sabotage.LOSE_ACKNOWLEDGED);
         var second = partition.start();
-        simulation.runUntil(second::isGone, MAX_STEPS, "given up");
-        assertThat(second.cause()).hasMessageContaining("needs its log from frame " + (end + 1));
+        simulation.runUntil(second::isGone, MAX_STEPS, "recovery fails");
+        assertThat(second.cause()).hasMessageContaining("replay must start at frame " + (end + 1));
     }
 
     @Test
@@ -58,12 +58,12 @@ class RecoveryEndTest {
             first.submit(new JournalCommand.Add(1, operation, 1, ENTRY_BYTES), ReplyTo.none());
         }
         simulation.runUntil(
-                () -> logs.durableFrame("p0") > 1 && first.unanswered() == 0, MAX_STEPS, "all is in the log");
+                () -> logs.durableFrame("p0") > 1 && first.unanswered() == 0, MAX_STEPS, "all entries are committed");
         first.crash();
 
         var second = partition.start();
         int before = logs.reads();
-        simulation.runUntil(() -> logs.reads() > before, MAX_STEPS, "it reads");
+        simulation.runUntil(() -> logs.reads() > before, MAX_STEPS, "recovery starts reading");
         second.crash();
         int read = logs.reads();
         simulation.runUntilIdle(MAX_STEPS);
@@ -71,7 +71,7 @@ class RecoveryEndTest {
 
         var third = partition.start();
         simulation.runUntil(third::isServing, MAX_STEPS, "serving");
-        assertThat(logs.reads()).as("reads of a whole recovery").isGreaterThan(read + 1);
+        assertThat(logs.reads()).as("reads after a full recovery").isGreaterThan(read + 1);
         partition.crashAll();
         simulation.runUntilIdle(MAX_STEPS);
         partition.checkAnswered();

@@ -8,8 +8,9 @@ import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
 /**
- * Runs a simulation for many seeds. {@code -Dheadrace.seed=n} runs one seed only, {@code -Dheadrace.seeds=n} runs that
- * many. Each run must give back every buffer: counted exactly, so that the sampling leak detector can stay off.
+ * Runs a simulation with many seeds. {@code -Dheadrace.seed=n} selects a single seed, and {@code -Dheadrace.seeds=n}
+ * sets the number of seeds. Each run must release all buffers. Allocations are counted exactly, so the sampling leak
+ * detector can stay disabled.
  */
 public final class Seeds {
     private Seeds() {}
@@ -27,11 +28,11 @@ public final class Seeds {
         try {
             counting(() -> simulation.accept(seed));
         } catch (RuntimeException | AssertionError e) {
-            throw new AssertionError("seed " + seed + " failed; again with -Dheadrace.seed=" + seed + ": " + e, e);
+            throw new AssertionError("seed " + seed + " failed; reproduce with -Dheadrace.seed=" + seed + ": " + e, e);
         }
     }
 
-    /** Runs something that must give back every buffer, without the leak detector. */
+    /** Runs a simulation with the leak detector disabled, and verifies that all buffers were released. */
     public static void counting(Runnable simulation) {
         ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);

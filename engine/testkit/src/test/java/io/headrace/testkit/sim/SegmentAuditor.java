@@ -10,10 +10,10 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 
-/** In the end, reads every segment that is left as a whole and takes stock of the events in it. */
+/** Reads all remaining segments at the end of a run and counts their events. */
 final class SegmentAuditor extends SegmentClient {
 
-    /** Number of events found of each writer. */
+    /** Number of events found per writer. */
     final Map<Integer, Integer> found = new HashMap<>();
 
     private final Deque<String> left = new ArrayDeque<>();
@@ -93,7 +93,8 @@ final class SegmentAuditor extends SegmentClient {
         for (SegmentEvents.Found event : SegmentEvents.parse(content, start, world.simulation)) {
             Long before = last.put(event.writer(), event.number());
             if (before != null && event.number() != before + 1) {
-                throw world.simulation.violation("in " + segment + " event " + event + " follows event " + before);
+                throw world.simulation.violation(
+                        "event " + event + " is out of sequence after event " + before + " in " + segment);
             }
             world.history.place(event.writer(), event.number(), segment, event.offset());
             found.merge(event.writer(), 1, Integer::sum);

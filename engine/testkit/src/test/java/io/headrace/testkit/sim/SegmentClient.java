@@ -6,7 +6,7 @@ import io.headrace.engine.segments.SegmentReply;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Somebody who acts now and then over a connection, and gets a new one when it breaks. */
+/** A simulated client that sends commands at random intervals and reconnects when its connection breaks. */
 abstract class SegmentClient {
     final SegmentsWorld world;
     private final int paceMicros;
@@ -42,7 +42,7 @@ abstract class SegmentClient {
         world.simulation.after(world.random.nextInt(paceMicros), this::act);
     }
 
-    /** Sends over the present connection; nothing comes back if it breaks. */
+    /** Sends a command on the current connection. The callback is not invoked if the connection breaks. */
     final void send(SegmentCommand command, Consumer<SegmentReply> onReply) {
         SegmentConnection current = connection;
         if (current != null) {
@@ -58,7 +58,7 @@ abstract class SegmentClient {
         return connection == null ? 0 : connection.owner.epoch();
     }
 
-    /** Gives the connection up. */
+    /** Closes the current connection. */
     final void breakOff() {
         SegmentConnection current = connection;
         if (current != null) {
@@ -66,13 +66,13 @@ abstract class SegmentClient {
         }
     }
 
-    /** A new connection stands. */
+    /** Called when a connection is established. */
     abstract void connected();
 
-    /** The connection is gone, with every answer that is due. */
+    /** Called when the connection is lost, along with all outstanding replies. */
     abstract void disconnected();
 
-    /** Called now and then while connected. */
+    /** Called periodically while connected. */
     abstract void proceed();
 
     abstract boolean isDone();

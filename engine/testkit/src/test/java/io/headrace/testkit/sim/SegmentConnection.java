@@ -7,8 +7,8 @@ import io.headrace.engine.segments.SegmentReply;
 import java.util.function.Consumer;
 
 /**
- * A client connection: commands and replies travel in order and take a while. After it is broken, what was sent may still
- * arrive, at an owner that already serves the client's next connection; answers get lost.
+ * A simulated client connection that delivers commands and replies in order, with random latency. After a disconnect,
+ * replies are dropped, but in-flight commands may still arrive, even after the client has reconnected.
  */
 public final class SegmentConnection {
     private static final int MAX_DELAY_MICROS = 1_500;
@@ -39,7 +39,7 @@ public final class SegmentConnection {
         return broken;
     }
 
-    /** Sends a command. The receiver of a reply with data must not keep the buffer. */
+    /** Sends a command. The callback must not keep a reference to the reply's data buffer. */
     public void send(SegmentCommand command, Consumer<SegmentReply> onReply) {
         SegmentHistory.Floor floor = history.of(command.segment()).floor(owner.epoch());
         history.asked(command);
@@ -69,7 +69,7 @@ public final class SegmentConnection {
                 }));
     }
 
-    /** Ends the connection. The owner hears of it later. */
+    /** Closes the connection. The owner is notified after a delay. */
     public void breakOff() {
         if (!broken) {
             broken = true;
@@ -78,7 +78,7 @@ public final class SegmentConnection {
         }
     }
 
-    /** Runs {@code task} after what was sent before it. */
+    /** Schedules {@code task} after all previously sent messages. */
     private long later(long last, Runnable task) {
         long at = Math.max(last + 1, simulation.micros() + simulation.random().nextInt(MAX_DELAY_MICROS));
         simulation.after(at - simulation.micros(), task);

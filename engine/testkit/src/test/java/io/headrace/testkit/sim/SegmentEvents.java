@@ -6,11 +6,11 @@ import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Events that say what they are: {@code i32 writer | i64 number | i32 length | payload}. */
+/** Encodes and parses self-describing events: {@code i32 writer | i64 number | i32 length | payload}. */
 public final class SegmentEvents {
     public static final int HEADER_BYTES = 16;
 
-    /** An event that was found in a segment. */
+    /** An event parsed from a segment. */
     public record Found(int writer, long number, long offset, int length) {}
 
     private SegmentEvents() {}
@@ -25,23 +25,23 @@ public final class SegmentEvents {
         return bytes;
     }
 
-    /** Reads all events of {@code content}, which starts at {@code offset} of its segment. */
+    /** Parses all events in {@code content}, which starts at segment offset {@code offset}. */
     public static List<Found> parse(ByteBuf content, long offset, Simulation simulation) {
         List<Found> events = new ArrayList<>();
         int at = 0;
         while (at < content.writerIndex()) {
             if (content.writerIndex() - at < HEADER_BYTES) {
-                throw simulation.violation("an event is cut off at offset " + (offset + at));
+                throw simulation.violation("truncated event header at offset " + (offset + at));
             }
             int writer = content.getInt(at);
             long number = content.getLong(at + 4);
             int length = content.getInt(at + 12);
             if (length < 0 || content.writerIndex() - at - HEADER_BYTES < length) {
-                throw simulation.violation("no whole event stands at offset " + (offset + at));
+                throw simulation.violation("incomplete event at offset " + (offset + at));
             }
             for (int i = HEADER_BYTES; i < HEADER_BYTES + length; i++) {
                 if (content.getByte(at + i) != payload(writer, number, i)) {
-                    throw simulation.violation("an event is damaged at offset " + (offset + at + i));
+                    throw simulation.violation("corrupt event at offset " + (offset + at + i));
                 }
             }
             events.add(new Found(writer, number, offset + at, HEADER_BYTES + length));

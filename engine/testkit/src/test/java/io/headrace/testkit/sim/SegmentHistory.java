@@ -6,17 +6,17 @@ import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 import java.util.BitSet;
 
-/** All that clients were ever told about one segment, and what they have asked for. Names are never used twice. */
+/** Tracks the requested changes and observed state of one segment. Segment names are never reused. */
 public final class SegmentHistory {
     public final String name;
     private final Simulation simulation;
 
-    // Asked for, with whatever outcome.
+    // Requested changes, regardless of outcome.
     boolean sealAsked;
     boolean endAsked;
     long truncationAsked;
 
-    // Told.
+    // State observed in replies.
     final Shown created = new Shown();
     final Shown length = new Shown();
     final Shown startOffset = new Shown();
@@ -24,7 +24,7 @@ public final class SegmentHistory {
     final Shown ended = new Shown();
     private long finalLength = -1;
 
-    /** A length that the segment had between two changes: an event ends there. */
+    /** An observed segment length, which is always an event boundary. */
     long eventEnd;
 
     private byte[] content = new byte[256];
@@ -35,7 +35,7 @@ public final class SegmentHistory {
         this.simulation = simulation;
     }
 
-    /** What an owner of one epoch must know of the segment when a command is sent to it. */
+    /** A lower bound on the segment state that the owner of an epoch must reflect when a command is sent to it. */
     public record Floor(long epoch, boolean created, long length, long startOffset, boolean sealed, boolean ended) {}
 
     public Floor floor(long epoch) {
@@ -48,10 +48,10 @@ public final class SegmentHistory {
                 ended.atLeast(epoch) > 0);
     }
 
-    /** The segment exists and has at least this length: some reply says so. */
+    /** Records that the segment exists and has at least the given length. */
     void exists(Floor floor, long atLeast) {
         if (floor.ended()) {
-            throw violation("was shown after its end");
+            throw violation("reappeared after deletion");
         }
         created.show(floor.epoch(), 1);
         length.show(floor.epoch(), atLeast);
@@ -64,13 +64,14 @@ public final class SegmentHistory {
         exists(floor, info.length());
         eventEnd = Math.max(eventEnd, info.length());
         if (info.length() < floor.length() || info.startOffset() < floor.startOffset()) {
-            throw violation("has shrunk to " + info + " after " + floor);
+            throw violation("regressed to " + info + " after " + floor);
         }
         if (info.startOffset() > truncationAsked) {
-            throw violation("starts at " + info.startOffset() + ", truncation was asked up to " + truncationAsked);
+            throw violation(
+                    "starts at " + info.startOffset() + ", but truncation was requested only up to " + truncationAsked);
         }
         if (floor.sealed() && !info.sealed()) {
-            throw violation("is open again");
+            throw violation("is no longer sealed");
         }
         startOffset.show(floor.epoch(), info.startOffset());
         if (info.sealed()) {
@@ -78,11 +79,11 @@ public final class SegmentHistory {
         }
     }
 
-    /** The segment says that it is sealed, at an unknown length. */
+    /** Records that the segment is sealed at an unknown length. */
     void sealed(Floor floor) {
         exists(floor, 0);
         if (!sealAsked) {
-            throw violation("is sealed and nobody asked for that");
+            throw violation("is sealed without a seal request");
         }
         sealed.show(floor.epoch(), 1);
     }
@@ -91,23 +92,24 @@ public final class SegmentHistory {
         sealed(floor);
         length.show(floor.epoch(), at);
         if (finalLength >= 0 && at != finalLength) {
-            throw violation("is sealed at " + at + " and was sealed at " + finalLength);
+            throw violation("is sealed at " + at + " but was previously sealed at " + finalLength);
         }
         finalLength = at;
         if (at < length.atLeast(floor.epoch())) {
-            throw violation("is sealed at " + at + " and was longer before");
+            throw violation("is sealed at " + at + ", below a previously observed length");
         }
     }
 
     void truncatedTo(Floor floor, long offset) {
         exists(floor, 0);
         if (offset > truncationAsked || offset < floor.startOffset()) {
-            throw violation("starts at " + offset + "; asked for up to " + truncationAsked + ", was " + floor);
+            throw violation("starts at " + offset + "; truncation was requested up to " + truncationAsked
+                    + ", previous state was " + floor);
         }
         startOffset.show(floor.epoch(), offset);
     }
 
-    /** The segment is not there. */
+    /** Records that the segment does not exist. */
     void missing(Floor floor) {
         if (floor.created() && !endAsked) {
             throw violation("is missing");
@@ -117,7 +119,7 @@ public final class SegmentHistory {
         }
     }
 
-    /** The segment has these bytes at this offset, now and for ever. */
+    /** Records the bytes at an offset and verifies that they match earlier observations. */
     void data(long offset, ByteBuf bytes) {
         int from = (int) offset;
         int count = bytes.readableBytes();
@@ -127,7 +129,7 @@ public final class SegmentHistory {
         for (int i = 0; i < count; i++) {
             byte value = bytes.getByte(bytes.readerIndex() + i);
             if (known.get(from + i) && content[from + i] != value) {
-                throw violation("has another byte at offset " + (from + i) + " than it had before");
+                throw violation("has changed at offset " + (from + i));
             }
             content[from + i] = value;
         }

@@ -6,7 +6,7 @@ import io.headrace.engine.segments.SegmentReply;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/** Creates, seals, truncates and deletes the segments of a lane, and plays with an attribute. One step at a time. */
+/** Creates, seals, truncates and deletes a lane's segments and updates an attribute, one command at a time. */
 final class SegmentOperator extends SegmentClient {
     private static final UUID ATTRIBUTE = new UUID(7, 7);
 

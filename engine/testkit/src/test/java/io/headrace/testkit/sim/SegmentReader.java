@@ -4,7 +4,7 @@ package io.headrace.testkit.sim;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 
-/** Reads segments from the start, over and over, and waits at their tails. The history checks every byte. */
+/** Repeatedly reads segments from the start and waits at the tail. The history verifies every byte. */
 final class SegmentReader extends SegmentClient {
     private String segment;
     private long offset;
@@ -33,7 +33,7 @@ final class SegmentReader extends SegmentClient {
     @Override
     void proceed() {
         if (asking) {
-            // Maybe at the tail for ever.
+            // A tail read may never complete.
             if (world.isFinishing() || world.random.nextInt(20) == 0) {
                 breakOff();
             }
@@ -50,7 +50,8 @@ final class SegmentReader extends SegmentClient {
                 }
             } else if (reply instanceof SegmentReply.Truncated truncated) {
                 if (offset >= truncated.startOffset()) {
-                    throw world.simulation.violation(segment + " does not give " + offset + ": " + truncated);
+                    throw world.simulation.violation(
+                            segment + " rejected a read at valid offset " + offset + ": " + truncated);
                 }
                 offset = truncated.startOffset();
             } else {

@@ -12,8 +12,8 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Writes a few events into a segment of their own and then merges it or gives it up, one such transaction after the other.
- * Every step is repeated until it is answered, as a workflow of the controller would.
+ * Runs transactions sequentially: writes a few events to a transaction segment, then merges or deletes it. Like a
+ * controller workflow, it retries each step until it receives a reply.
  */
 final class SegmentTransactor extends SegmentClient {
 
@@ -29,10 +29,10 @@ final class SegmentTransactor extends SegmentClient {
     private final SegmentsWorld.Lane lane;
     private final int firstNumber;
 
-    /** Writer numbers of transactions that were merged, and where to. */
+    /** Target segments of merged transactions, by writer number. */
     final Map<Integer, String> merged = new HashMap<>();
 
-    /** Writer numbers of transactions that were given up. */
+    /** Writer numbers of aborted transactions. */
     final List<Integer> abandoned = new ArrayList<>();
 
     private int count;
@@ -97,7 +97,7 @@ final class SegmentTransactor extends SegmentClient {
                         appended = Math.max(0, ready.lastEventNumber());
                         step = Step.APPEND;
                     } else {
-                        // A former owner that does not know of the segment yet.
+                        // A stale owner has not seen the segment's creation.
                         breakOff();
                     }
                 });

@@ -11,9 +11,9 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Writes numbered events exactly once: after each reconnection it asks for the last number that the segment has of it and
- * goes on behind that; when the segment is sealed it goes on in the next one. A conditional writer names the length that it
- * expects, one append at a time.
+ * Writes numbered events exactly once. After reconnecting, it resumes from the last event number stored in the segment;
+ * when a segment is sealed, it continues in the next one. A conditional writer specifies the expected length and sends
+ * one append at a time.
  */
 final class SegmentWriter extends SegmentClient {
     private static final int WINDOW = 4;
@@ -24,7 +24,7 @@ final class SegmentWriter extends SegmentClient {
     private final boolean conditional;
     private final List<Integer> payloads = new ArrayList<>();
 
-    /** The last number of this writer that owners have shown, by segment. */
+    /** This writer's last observed event number, by segment. */
     private final Map<String, Shown> shown = new HashMap<>();
 
     private long quota;
@@ -54,12 +54,12 @@ final class SegmentWriter extends SegmentClient {
         return confirmed >= quota;
     }
 
-    /** Index of the segment in the lane that it writes to. */
+    /** Returns the index of the current segment within the lane. */
     int at() {
         return at;
     }
 
-    /** The newest event that is confirmed. */
+    /** Returns the number of the last acknowledged event. */
     long confirmed() {
         return confirmed;
     }
@@ -72,8 +72,8 @@ final class SegmentWriter extends SegmentClient {
                 long last = Math.max(0, appendReady.lastEventNumber());
                 Shown here = shown(segment);
                 if (last < here.atLeast(epoch()) || last > payloads.size()) {
-                    throw world.simulation.violation("writer " + number + " is told that " + segment + " has " + last
-                            + " of it; confirmed were " + here.atLeast(epoch()) + ", sent were " + payloads.size());
+                    throw world.simulation.violation(segment + " returned last event number " + last + " for writer "
+                            + number + "; acknowledged: " + here.atLeast(epoch()) + ", sent: " + payloads.size());
                 }
                 here.show(epoch(), last);
                 confirmed = Math.max(confirmed, last);
@@ -143,7 +143,7 @@ final class SegmentWriter extends SegmentClient {
             if (reply instanceof SegmentReply.Appended appended) {
                 appended(segment, appended, block.length, first, last, encoded);
             } else if (reply instanceof SegmentReply.Sealed) {
-                // Everything before this append has been confirmed or refused by now.
+                // All earlier appends have been acknowledged or rejected by now.
                 at++;
                 breakOff();
             } else if (reply instanceof SegmentReply.ConditionFailed && conditional) {
@@ -152,10 +152,11 @@ final class SegmentWriter extends SegmentClient {
                 askLength();
             } else if (reply instanceof SegmentReply.NoSuchSegment
                     || reply instanceof SegmentReply.InvalidEventNumber) {
-                // Invalid: an earlier connection's set-up arrived after this one's and has taken the writer away.
+                // InvalidEventNumber: a delayed setup from an earlier connection has rebound the writer.
                 breakOff();
             } else {
-                throw world.simulation.violation("writer " + number + " is told " + reply + " for " + append);
+                throw world.simulation.violation(
+                        "writer " + number + " received unexpected reply " + reply + " to " + append);
             }
         });
     }
@@ -163,8 +164,8 @@ final class SegmentWriter extends SegmentClient {
     private void appended(
             String segment, SegmentReply.Appended appended, int bytes, long first, long last, List<byte[]> events) {
         if (appended.previousEventNumber() != expectedPrevious) {
-            throw world.simulation.violation("writer " + number + " appended behind " + appended.previousEventNumber()
-                    + ", not behind " + expectedPrevious);
+            throw world.simulation.violation("writer " + number + " appended after event "
+                    + appended.previousEventNumber() + ", expected " + expectedPrevious);
         }
         expectedPrevious = last;
         expectedLength = appended.length();

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What clients were told by a {@code segments} partition. Every reply is held against all that was told before. */
+/** Records the replies from a {@code segments} partition and checks each one against all earlier replies. */
 public final class SegmentsHistory {
     private final Simulation simulation;
     private final Map<String, SegmentHistory> segments = new LinkedHashMap<>();
 
-    /** Where each confirmed event of each writer stands: writer and number to segment and offset. */
+    /** Maps each acknowledged event (writer and number) to its position (segment and offset). */
     private final Map<String, String> places = new LinkedHashMap<>();
 
     /** New value by old value, for each attribute that is only changed by compare-and-set. */
@@ -33,17 +33,17 @@ public final class SegmentsHistory {
         return segments.computeIfAbsent(segment, name -> new SegmentHistory(name, simulation));
     }
 
-    /** Each event must have one place, for all time. */
+    /** Records an event's position and verifies that it never changes. */
     public void place(int writer, long number, String segment, long offset) {
         String place = segment + "@" + offset;
         String before = places.putIfAbsent(writer + ":" + number, place);
         if (before != null && !before.equals(place)) {
             throw simulation.violation(
-                    "event " + number + " of writer " + writer + " stands at " + before + " and at " + place);
+                    "event " + number + " of writer " + writer + " appears at both " + before + " and " + place);
         }
     }
 
-    /** Notes what a command asks for, as it is sent: from here on its effect may be seen. */
+    /** Records a command when it is sent, after which its effect may be observed. */
     public void asked(SegmentCommand command) {
         SegmentHistory segment = of(command.segment());
         if (command instanceof SegmentCommand.Seal) {
@@ -67,17 +67,17 @@ public final class SegmentsHistory {
         return command instanceof SegmentCommand.MergeBatch batch ? batch.sources() : List.of();
     }
 
-    /** Where a confirmed event stands, as {@code segment@offset}; null if no reply has said so. */
+    /** Returns an acknowledged event's position as {@code segment@offset}, or null if it is unknown. */
     public @Nullable String place(int writer, long number) {
         return places.get(writer + ":" + number);
     }
 
-    /** All segments that were ever asked about. */
+    /** Returns all segments referenced by any command. */
     public Collection<SegmentHistory> all() {
         return segments.values();
     }
 
-    /** Judges a reply at the moment it leaves the partition. */
+    /** Verifies a reply as it leaves the partition. */
     public void told(SegmentCommand command, SegmentReply reply, SegmentHistory.Floor floor) {
         answers++;
         SegmentHistory segment = of(command.segment());
@@ -93,7 +93,7 @@ public final class SegmentsHistory {
         } else if (reply instanceof SegmentReply.Info info) {
             segment.info(floor, info);
         } else if (reply instanceof SegmentReply.BadArgument bad) {
-            throw segment.violation("was refused: " + bad.message());
+            throw segment.violation("rejected a valid command: " + bad.message());
         } else {
             done(segment, command, reply, floor);
         }
@@ -136,13 +136,13 @@ public final class SegmentsHistory {
             SegmentHistory.Floor floor) {
         long offset = appended.length() - append.data().readableBytes();
         if (offset < floor.length() || floor.sealed()) {
-            throw segment.violation("took an append at " + offset + " although it was " + floor);
+            throw segment.violation("accepted an append at offset " + offset + " despite previous state " + floor);
         }
         if (append.expectedLength() >= 0 && append.expectedLength() != offset) {
-            throw segment.violation("took an append at " + offset + " for " + append);
+            throw segment.violation("accepted " + append + " at unexpected offset " + offset);
         }
         if (appended.eventNumber() != append.eventNumber() || appended.previousEventNumber() >= append.eventNumber()) {
-            throw segment.violation("confirms " + append + " with " + appended);
+            throw segment.violation("acknowledged " + append + " with " + appended);
         }
         segment.exists(floor, appended.length());
         segment.eventEnd = Math.max(segment.eventEnd, appended.length());
@@ -153,10 +153,10 @@ public final class SegmentsHistory {
             SegmentHistory segment, SegmentCommand.Read read, SegmentReply.Data data, SegmentHistory.Floor floor) {
         int length = data.data().readableBytes();
         if (length > read.maxLength() || (length == 0 && !data.endOfSegment())) {
-            throw segment.violation("answers " + read + " with " + length + " bytes");
+            throw segment.violation("returned " + length + " bytes for " + read);
         }
         if (length > 0 && read.offset() < floor.startOffset()) {
-            throw segment.violation("gives data at " + read.offset() + " although it was " + floor);
+            throw segment.violation("returned data at offset " + read.offset() + " despite previous state " + floor);
         }
         segment.exists(floor, read.offset() + length);
         segment.data(read.offset(), data.data());

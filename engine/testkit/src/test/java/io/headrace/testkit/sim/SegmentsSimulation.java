@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A whole run of a {@code segments} partition: writers, readers, operators and transactions, chaos, healing, verdict. */
+/**
+ * Runs writers, readers, operators and transactions against a {@code segments} partition under fault injection, then
+ * lets it recover and verifies the result.
+ */
 final class SegmentsSimulation {
     final Simulation simulation;
     final PartitionSimulation<SegmentCommand, SegmentReply> cluster;
@@ -27,7 +30,7 @@ final class SegmentsSimulation {
         this(new Simulation(seed), null, (loop, self) -> machines.get());
     }
 
-    /** A run with long-term storage that is small, slow and fails. */
+    /** Creates a simulation with slow, unreliable long-term storage and small limits. */
     static SegmentsSimulation tiered(long seed) {
         Simulation simulation = new Simulation(seed);
         SimulatedTier tier = new SimulatedTier(simulation);
@@ -83,7 +86,7 @@ final class SegmentsSimulation {
         for (SegmentWriter writer : writers) {
             for (long event = 1; event <= writer.confirmed() && !world.forgets; event++) {
                 if (world.history.place(writer.number, event) == null) {
-                    throw simulation.violation("event " + event + " of writer " + writer.number + " is lost");
+                    throw simulation.violation("event " + event + " of writer " + writer.number + " was lost");
                 }
             }
         }
@@ -91,13 +94,13 @@ final class SegmentsSimulation {
             transactor.merged.forEach((number, to) -> {
                 int found = auditor.found.getOrDefault(number, 0);
                 if (found != SegmentTransactor.EVENTS && !(found == 0 && world.forgets)) {
-                    throw simulation.violation(
-                            "of transaction " + number + ", merged into " + to + ", there are " + found + " events");
+                    throw simulation.violation("transaction " + number + " was merged into " + to
+                            + " with unexpected event count " + found);
                 }
             });
             transactor.abandoned.forEach(number -> {
                 if (auditor.found.containsKey(number)) {
-                    throw simulation.violation("transaction " + number + " was given up and is there");
+                    throw simulation.violation("events of aborted transaction " + number + " are visible");
                 }
             });
         }

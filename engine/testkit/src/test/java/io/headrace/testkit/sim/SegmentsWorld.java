@@ -8,19 +8,19 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** What the clients of one {@code segments} partition share: lanes of segments that follow each other, and the history. */
+/** State shared by the clients of a {@code segments} partition: lanes of successive segments, and the history. */
 final class SegmentsWorld {
 
-    /** A sequence of segments; each is sealed when the next exists. */
+    /** A sequence of segments, each of which is sealed once its successor exists. */
     static final class Lane {
         final String name;
 
-        /** The newest segment that writers may go to. */
+        /** Index of the newest segment available to writers. */
         int newest;
 
         final List<SegmentWriter> writers = new ArrayList<>();
 
-        /** Transactions that may still be merged into each segment. */
+        /** Number of transactions that may still be merged into any segment of the lane. */
         int openTransactions;
 
         Lane(String name) {
@@ -38,7 +38,7 @@ final class SegmentsWorld {
     final SegmentsHistory history;
     final List<Lane> lanes = new ArrayList<>();
 
-    /** Whether data may be given up in this run. */
+    /** Whether this run may truncate and delete segments. */
     final boolean forgets;
 
     /** Probability that an event is larger than a frame. */
@@ -46,7 +46,7 @@ final class SegmentsWorld {
 
     int hugeEventsLeft = 8;
 
-    /** Probability that a client breaks its connection at some moment. */
+    /** Probability that a client disconnects at any given step. */
     final double breaks;
 
     private long connections;
@@ -69,7 +69,7 @@ final class SegmentsWorld {
         return lanes.get(random.nextInt(lanes.size()));
     }
 
-    /** Clients end what they are at and begin nothing new. */
+    /** Signals clients to complete their current work and stop. */
     void finish() {
         finishing = true;
     }
@@ -78,7 +78,7 @@ final class SegmentsWorld {
         return finishing;
     }
 
-    /** A connection to an owner, mostly the newest; null if there is none. */
+    /** Connects to a serving owner, usually the newest. Returns null if there is none. */
     @Nullable
     SegmentConnection connect(Runnable onBroken) {
         var serving = partition.owners().stream().filter(o -> o.isServing()).toList();

@@ -4,8 +4,8 @@ package io.headrace.testkit.sim;
 import java.util.TreeMap;
 
 /**
- * A number that only grows, as owners of one partition have shown it. An owner must know all that it or any owner before
- * it has shown; a former owner need not know what came after it.
+ * Tracks the observed values of a monotonic counter per epoch. An owner must reflect all values from its own and
+ * earlier epochs, but not those from later epochs.
  */
 final class Shown {
     private final TreeMap<Long, Long> byEpoch = new TreeMap<>();
@@ -14,7 +14,7 @@ final class Shown {
         byEpoch.merge(epoch, value, Math::max);
     }
 
-    /** What an owner of this epoch must at least know; 0 if nothing was shown. */
+    /** Returns the minimum value that the owner of this epoch may report, or 0 if none was observed. */
     long atLeast(long epoch) {
         long most = 0;
         for (long value : byEpoch.headMap(epoch, true).values()) {
@@ -23,7 +23,7 @@ final class Shown {
         return most;
     }
 
-    /** What anyone was ever shown. */
+    /** Returns the highest value observed in any epoch. */
     long most() {
         return atLeast(Long.MAX_VALUE);
     }

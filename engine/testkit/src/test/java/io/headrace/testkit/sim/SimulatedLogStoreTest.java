@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
-/** The simulated log does what real ones do. */
+/** Verifies that the simulated log satisfies the same contract as the real implementations. */
 class SimulatedLogStoreTest extends LogStoreContract {
     private static final long MAX_STEPS = 1_000_000;
 
@@ -37,7 +37,7 @@ class SimulatedLogStoreTest extends LogStoreContract {
         return loop;
     }
 
-    /** Frames are let go of when they have arrived. */
+    /** Completes in-flight appends so that their buffers are released. */
     @Override
     protected void stop() {
         simulation.runUntilIdle(MAX_STEPS);
@@ -45,7 +45,7 @@ class SimulatedLogStoreTest extends LogStoreContract {
 
     @Override
     protected <T> T await(CompletableFuture<T> answer) {
-        simulation.runUntil(answer::isDone, MAX_STEPS, "an answer");
+        simulation.runUntil(answer::isDone, MAX_STEPS, "callback completes");
         try {
             return answer.join();
         } catch (CompletionException e) {
@@ -66,6 +66,6 @@ class SimulatedLogStoreTest extends LogStoreContract {
         wrong.runUntilIdle(MAX_STEPS);
         assertThatThrownBy(() -> opened.join().append(2, Unpooled.EMPTY_BUFFER, Callback.of(done -> {}, cause -> {})))
                 .isInstanceOf(AssertionError.class)
-                .hasMessageContaining("where 1 is next");
+                .hasMessageContaining("expected frame 1");
     }
 }

@@ -17,9 +17,9 @@ import io.netty.buffer.PooledByteBufAllocator;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
-/** Long-term storage for the machines of a simulation, with bounds so small that everything happens often. */
+/** Long-term storage for simulated state machines, with very small limits so that all code paths run frequently. */
 final class SimulatedTier {
-    /** So few that segments become rows and objects again all the time. */
+    /** Small enough that segments are constantly evicted to rows and reloaded. */
     static final SegmentMemory MEMORY = SegmentMemory.ofIdle(2);
 
     final SimulatedChunkStorage storage;
@@ -53,12 +53,12 @@ final class SimulatedTier {
         this.options = options;
     }
 
-    /** What an owner said last. */
+    /** Returns the last status reported by an owner. */
     TierStatus status() {
         return status;
     }
 
-    /** A machine without long-term storage. */
+    /** Creates a state machine without long-term storage. */
     static SegmentsMachine untiered() {
         return new SegmentsMachine(PooledByteBufAllocator.DEFAULT, LoadOptions.DEFAULT, LoadReports.NONE, null, MEMORY);
     }
@@ -73,12 +73,12 @@ final class SimulatedTier {
         return newest;
     }
 
-    /** Segments that the newest owner has in memory. */
+    /** Returns the number of segments that the newest owner holds in memory. */
     int hotSegments() {
         return newest.hotSegments();
     }
 
-    /** Whether everything is in chunks, and the storage has no others than the partition knows. */
+    /** Returns whether all data is in chunks and the storage contains no orphaned chunks. */
     boolean hasSettled() {
         return status.state() == TierStatus.State.RUNNING
                 && status.logBytes() == 0

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Looks at keys and changes them, one call at a time, mostly under conditions drawn from what it saw last. */
+/** Reads and updates keys, one call at a time. Most updates are conditional on the last observed version. */
 final class TableClient {
     private static final int MAX_DELAY_MICROS = 600;
     private static final int PACE_MICROS = 1_500;
@@ -24,7 +24,7 @@ final class TableClient {
     private final TablesWorld world;
     private final int number;
 
-    /** The version of each key that this client knows of, be it old. */
+    /** The last observed version of each key, which may be stale. */
     private final Map<String, Long> known = new TreeMap<>();
 
     private int values;
@@ -40,7 +40,7 @@ final class TableClient {
         world.simulation.after(world.random.nextInt(PACE_MICROS), this::act);
     }
 
-    /** Whether it has nothing under way, and nothing more to do. */
+    /** Returns whether the client has finished and has no call in flight. */
     boolean isDone() {
         return world.isFinishing() && !busy && audited;
     }
@@ -63,7 +63,7 @@ final class TableClient {
         world.simulation.after(world.random.nextInt(PACE_MICROS), this::act);
     }
 
-    /** Looks at everything once more. */
+    /** Performs a final read of all keys. */
     private void audit(SimulatedPartition<SegmentCommand, SegmentReply>.Owner owner) {
         for (String table : TablesWorld.TABLES) {
             for (int group = 0; group < TablesWorld.GROUPS; group++) {
@@ -127,7 +127,8 @@ final class TableClient {
                 later(() -> {
                     busy = false;
                     if (!(reply instanceof SegmentReply.OfTable of)) {
-                        throw world.simulation.violation(command + " on " + table + " was answered with " + reply);
+                        throw world.simulation.violation(
+                                "unexpected reply to " + command + " on " + table + ": " + reply);
                     }
                     world.told(table, group, command, of.reply(), invoked);
                     learn(table, command, of.reply());

@@ -14,11 +14,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some keys of a table that are changed together, as the checker of histories sees them. The version of what a call
- * without an answer has put is not known until somebody sees it.
+ * The linearizability model for a group of table keys that are updated together. The version written by a call without
+ * a reply is unknown until it is read.
  *
- * @param cells what there is, by key
- * @param newest the highest version that anyone was told
+ * @param cells the entries, by key
+ * @param newest the highest version observed by any client
  */
 record TablePart(Map<String, Cell> cells, long newest) {
     private static final long UNKNOWN = -3;
@@ -44,7 +44,7 @@ record TablePart(Map<String, Cell> cells, long newest) {
         }
     };
 
-    /** What stands for a value, which may be large: how it begins, and its length. */
+    /** Returns a short fingerprint of a possibly large value: its prefix and length. */
     static String text(ByteBuf value) {
         int start = value.readerIndex();
         int end = value.indexOf(start, value.writerIndex(), (byte) ':');
@@ -79,7 +79,7 @@ record TablePart(Map<String, Cell> cells, long newest) {
         return explained ? this : null;
     }
 
-    /** Whether a condition may hold; adds why it may not. */
+    /** Returns whether the condition can hold, and adds any possible failure to {@code failures}. */
     private boolean holds(ByteBuf key, long condition, EnumSet<Outcome> failures) {
         Cell cell = cells.get(key(key));
         long version = cell == null ? TableKey.ABSENT : cell.version;

@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** A whole run of tables in a `segments` partition: clients, chaos, healing, and a verdict on all that was told. */
+/**
+ * Runs table clients against a {@code segments} partition under fault injection, then lets it recover and verifies the
+ * history.
+ */
 final class TablesSimulation {
     private static final int RETRY_MICROS = 3_000;
 
@@ -39,7 +42,7 @@ final class TablesSimulation {
         world.judge();
     }
 
-    /** Creates one table after the other; then the clients begin. */
+    /** Creates the tables sequentially, then starts the clients. */
     private void create(int index) {
         if (index == TablesWorld.TABLES.size()) {
             clients.forEach(TableClient::start);

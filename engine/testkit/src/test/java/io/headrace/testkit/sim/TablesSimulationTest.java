@@ -17,6 +17,6 @@ class TablesSimulationTest {
             totals[1] += run.world.unanswered;
             totals[2] += run.cluster.partition.recoveries();
         });
-        assertThat(totals).as("calls, unanswered calls, recoveries").doesNotContain(0);
+        assertThat(totals).as("calls, incomplete calls, recoveries").doesNotContain(0);
     }
 }

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** What the clients of the tables of one partition share: the tables, and the history of all that they were told. */
+/** State shared by the table clients of one partition: the tables and the call history. */
 final class TablesWorld {
     static final List<String> TABLES = List.of("s/t_kvtable/0.#epoch.0", "_system/_tables/a");
     static final int GROUPS = 4;
@@ -29,7 +29,7 @@ final class TablesWorld {
     final RandomGenerator random;
     final SimulatedPartition<SegmentCommand, SegmentReply> partition;
 
-    /** Bytes of a large value; three of them do not fit into a frame. */
+    /** Size of a large value, in bytes. In some runs, three such values exceed one frame. */
     final int largeBytes;
 
     private final List<Operation<TableCommand, TableReply>> history = new ArrayList<>();
@@ -53,7 +53,7 @@ final class TablesWorld {
         return Unpooled.copiedBuffer("" + (char) ('a' + group) + number, StandardCharsets.US_ASCII);
     }
 
-    /** Clients end what they are at and begin nothing new. */
+    /** Signals clients to complete their current work and stop. */
     void finish() {
         finishing = true;
     }
@@ -62,7 +62,7 @@ final class TablesWorld {
         return finishing;
     }
 
-    /** An owner that serves, mostly the newest; null if there is none. */
+    /** Returns a serving owner, usually the newest, or null if there is none. */
     SimulatedPartition<SegmentCommand, SegmentReply>.@Nullable Owner owner() {
         var serving =
                 partition.owners().stream().filter(owner -> owner.isServing()).toList();
@@ -73,12 +73,12 @@ final class TablesWorld {
         return serving.get(stale ? random.nextInt(serving.size()) : serving.size() - 1);
     }
 
-    /** Moments of one history are all different and in the order of what happens. */
+    /** Returns the next logical timestamp. Timestamps are strictly increasing. */
     long moment() {
         return ++moments;
     }
 
-    /** A call was answered. */
+    /** Records a completed call. */
     void told(String table, int group, TableCommand command, TableReply reply, long invoked) {
         if (command instanceof TableCommand.Put put && reply instanceof TableReply.Stored stored) {
             for (int i = 0; i < put.entries().size(); i++) {
@@ -89,12 +89,12 @@ final class TablesWorld {
                     .filter(entry -> entry.version() != TableKey.ABSENT)
                     .forEach(entry -> version(table, entry, entry.version()));
         } else if (reply instanceof TableReply.BadArgument bad) {
-            throw simulation.violation(command + " was refused: " + bad.message());
+            throw simulation.violation(command + " was rejected: " + bad.message());
         }
         history.add(new Operation<>(table + "/" + group, command, reply, invoked, moment()));
     }
 
-    /** A call came to nothing that its caller knows of; a look at keys cannot have had an effect. */
+    /** Records a call with an unknown outcome. Reads are omitted because they have no effect. */
     void lost(String table, int group, TableCommand command, long invoked) {
         if (!(command instanceof TableCommand.Get)) {
             unanswered++;
@@ -102,12 +102,13 @@ final class TablesWorld {
         }
     }
 
-    /** A version belongs to one entry of the table, for all time. */
+    /** Verifies that a version is never assigned to two different entries of a table. */
     private void version(String table, TableEntry entry, long version) {
         String text = entry.key().toString(StandardCharsets.US_ASCII) + "=" + TablePart.text(entry.value());
         String before = valuesByVersion.putIfAbsent(table + "@" + version, text);
         if (before != null && !before.equals(text)) {
-            throw simulation.violation("version " + version + " of " + table + " is " + before + " and " + text);
+            throw simulation.violation(
+                    "version " + version + " of " + table + " is assigned to both " + before + " and " + text);
         }
     }
 

@@ -33,13 +33,13 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Single moments of data on its way to long-term storage, which random histories seldom meet. */
+/** Tests long-term storage edge cases that randomized simulations rarely reach. */
 class TieringTest {
     private static final long MAX_STEPS = 1_000_000;
     private static final UUID WRITER = new UUID(1, 1);
     private static final Faults SLOW = new Faults(2_000_000, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
-    /** Most that is written at once. */
+    /** Maximum size of a single write. */
     private static final int WRITE_BYTES = 50_000;
 
     private static final TierOptions OPTIONS =
@@ -82,7 +82,7 @@ class TieringTest {
         ask(new SegmentCommand.SetupAppend("a", WRITER, 1));
     }
 
-    /** The newest answer, with the bytes of a read. */
+    /** Captures a reply, including the data returned by a read. */
     private static final class Answer implements ReplyTo<SegmentReply> {
         @Nullable
         SegmentReply reply;
@@ -113,7 +113,7 @@ class TieringTest {
 
     private Answer ask(SegmentCommand command) {
         Answer answer = send(command);
-        simulation.runUntil(() -> answer.reply != null, MAX_STEPS, "an answer to " + command);
+        simulation.runUntil(() -> answer.reply != null, MAX_STEPS, "reply to " + command);
         return answer;
     }
 
@@ -151,10 +151,10 @@ class TieringTest {
 
     private void settle() {
         awaitStatus();
-        simulation.runUntil(tier::hasSettled, MAX_STEPS, "everything is in chunks");
+        simulation.runUntil(tier::hasSettled, MAX_STEPS, "all data is in chunks");
     }
 
-    /** What the owner said last is true of now. */
+    /** Waits until the reported status is up to date. */
     private void awaitStatus() {
         simulation.runFor(200_000);
     }
@@ -163,12 +163,12 @@ class TieringTest {
         return tier.storage.done.getOrDefault(what, 0);
     }
 
-    /** What is written has begun, and has not ended. */
+    /** Waits until a chunk write is in flight. */
     private void awaitWriteUnderWay() {
         tier.storage.faults(SLOW);
         int creates = done("create");
         simulation.runUntil(() -> done("create") > creates, MAX_STEPS, "a chunk is created");
-        simulation.runUntil(() -> tier.storage.writesUnderWay() > 0, MAX_STEPS, "a write is under way");
+        simulation.runUntil(() -> tier.storage.writesUnderWay() > 0, MAX_STEPS, "a write is in flight");
     }
 
     @Test
@@ -217,7 +217,7 @@ class TieringTest {
         }
     }
 
-    /** Otherwise the log would be kept from its data on for as long as the others are busy. */
+    /** Otherwise the idle segment would block log truncation for as long as the other segments are busy. */
     @Test
     void aSegmentThatFellQuietIsFlushedWhileManyOthersAreWrittenTo() {
         int others = 30;
@@ -231,7 +231,7 @@ class TieringTest {
         append("quiet", 100);
         long frame = logs.durableFrame("p0");
         for (int i = 0; logs.firstFrame("p0") <= frame; i++) {
-            assertThat(i).as("appends to others").isLessThan(20_000);
+            assertThat(i).as("appends to other segments").isLessThan(20_000);
             append("s" + i % others, 100);
         }
     }
@@ -242,12 +242,12 @@ class TieringTest {
         appendMany("a", 20);
         awaitWriteUnderWay();
         ask(new SegmentCommand.Delete("a"));
-        simulation.runUntil(() -> tier.storage.writesUnderWay() == 0, MAX_STEPS, "the write has ended");
-        simulation.runUntil(() -> tier.storage.names().isEmpty(), MAX_STEPS, "nothing is left of it");
+        simulation.runUntil(() -> tier.storage.writesUnderWay() == 0, MAX_STEPS, "the write completes");
+        simulation.runUntil(() -> tier.storage.names().isEmpty(), MAX_STEPS, "all chunks are deleted");
         settle();
     }
 
-    /** Very many segments make more chunks than a few deletions in each tick would ever catch up with. */
+    /** With many segments, a few deletions per tick could not keep up with chunk creation. */
     @Test
     void manyChunksAreDeletedInFewTicks() {
         int segments = 240;
@@ -276,7 +276,9 @@ class TieringTest {
         assertThat(read("a", 0, 20_000)).isEqualTo(data);
     }
 
-    /** An owner that stood still does not know that it was replaced: it writes on until its log refuses it. */
+    /**
+     * A paused owner does not detect that it was replaced, and keeps writing chunks until the log rejects an append.
+     */
     @Test
     void whatAnOwnerOfOldStillWritesIsNotReadAndIsDeleted() {
         List<String> segments = List.of("a", "b", "c", "d", "e", "f");
@@ -295,9 +297,11 @@ class TieringTest {
         List<String> known = tier.storage.names();
         int made = done("create") + done("put");
 
-        simulation.runUntil(old::isGone, MAX_STEPS, "the old owner goes on, and learns that it is none");
+        simulation.runUntil(old::isGone, MAX_STEPS, "stale owner resumes and detects that it is fenced");
         simulation.runFor(1_000_000);
-        assertThat(done("create") + done("put")).as("what it made after that").isGreaterThan(made);
+        assertThat(done("create") + done("put"))
+                .as("chunks created, including those of the stale owner")
+                .isGreaterThan(made);
         assertThat(tier.storage.names()).hasSizeGreaterThan(known.size());
         settle();
         assertThat(tier.storage.names()).isEqualTo(known);
@@ -316,7 +320,7 @@ class TieringTest {
         assertThat(tier.status().state()).isEqualTo(TierStatus.State.FAILING);
         assertThat(tier.status().logBytes()).isEqualTo(200_000);
         assertThat(tier.status().waitingMillis()).isGreaterThan(50_000);
-        assertThat(tier.status().problem()).contains("did not answer");
+        assertThat(tier.status().problem()).contains("timed out");
         restart();
         assertThat(read("a", 0, 200_000)).isEqualTo(data);
         awaitStatus();
@@ -326,7 +330,10 @@ class TieringTest {
         assertThat(read("a", 0, 200_000)).isEqualTo(data);
     }
 
-    /** Otherwise a backlog would grow: it is read and written in turns, and what is new is only written. */
+    /**
+     * Otherwise a backlog would keep growing: it would alternate between reads and writes, whereas new data needs only
+     * writes.
+     */
     @Test
     void theLogIsReadOnWhileWhatWasReadIsWritten() {
         create("a");
@@ -347,7 +354,7 @@ class TieringTest {
                     return logs.reads() > reads[0];
                 },
                 MAX_STEPS,
-                "a read begins while a write is under way");
+                "a read starts while a write is in flight");
         tier.storage.faults(Faults.NONE);
         settle();
         assertThat(read("a", 0, data.size())).isEqualTo(data.toByteArray());
@@ -365,9 +372,8 @@ class TieringTest {
         logs.damage("p0", frame);
         tier.storage.away(false);
         Answer refused = send(new SegmentCommand.Read("a", 0, 1_000, 1));
-        simulation.runUntil(() -> refused.isLost, MAX_STEPS, "the reader is told");
-        simulation.runUntil(
-                () -> tier.status().logBytes() == damaged.length, MAX_STEPS, "everything else is in chunks");
+        simulation.runUntil(() -> refused.isLost, MAX_STEPS, "the read fails");
+        simulation.runUntil(() -> tier.status().logBytes() == damaged.length, MAX_STEPS, "all other data is in chunks");
         assertThat(read("b", 0, others.length)).isEqualTo(others);
         byte[] later = append("a", 1_000);
         assertThat(read("a", 1_000, 1_000)).isEqualTo(later);
@@ -383,13 +389,13 @@ class TieringTest {
         create("a");
         checkpoints.faults(new Faults(300, 0, 0, 0.5, 0, 0, 0, 0, 0, 1, 0, 0.1));
         byte[] data = appendMany("a", 60);
-        simulation.runUntil(owner::isGone, MAX_STEPS, "its owner gives up");
+        simulation.runUntil(owner::isGone, MAX_STEPS, "the owner fails");
         checkpoints.faults(Faults.NONE);
         restart();
         assertThat(read("a", 0, data.length)).isEqualTo(data);
     }
 
-    /** So that its node says that another one is to have the partition. */
+    /** A local failure causes the node to yield the partition to another node. */
     @Test
     void aBaseThatTakesNoChangesInReplayIsTheFaultOfTheDisk() {
         ask(new SegmentCommand.CreateTable("table", 0, 0));
@@ -405,7 +411,7 @@ class TieringTest {
         Set<LogException.Kind> kinds = EnumSet.noneOf(LogException.Kind.class);
         for (int i = 0; i < 20; i++) {
             var next = recovering.start();
-            simulation.runUntil(next::isGone, MAX_STEPS, "it gives up");
+            simulation.runUntil(next::isGone, MAX_STEPS, "recovery fails");
             assertThat(next.cause()).isInstanceOfSatisfying(LogException.class, cause -> kinds.add(cause.kind()));
         }
         assertThat(recovering.recoveries()).isZero();
@@ -421,11 +427,15 @@ class TieringTest {
         tier.storage.replace("another");
         restart();
         simulation.runUntil(
-                () -> tier.status().state() == TierStatus.State.WRONG_STORAGE, MAX_STEPS, "the wrong one is noticed");
+                () -> tier.status().state() == TierStatus.State.WRONG_STORAGE,
+                MAX_STEPS,
+                "storage mismatch is detected");
         assertThat(tier.status().problem()).contains("simulated", "another");
         Answer waiting = send(new SegmentCommand.Read("a", 0, 100, 1));
         simulation.runFor(10_000_000);
-        assertThat(waiting.reply).as("unreadable is not absent").isNull();
+        assertThat(waiting.reply)
+                .as("unreadable data must not be reported as absent")
+                .isNull();
         assertThat(done("delete")).isZero();
     }
 
@@ -443,7 +453,7 @@ class TieringTest {
             answers[i] = send(new SegmentCommand.Read("a", 300_000, 10_000, i));
         }
         simulation.runUntil(
-                () -> Arrays.stream(answers).allMatch(answer -> answer.reply != null), MAX_STEPS, "all answers");
+                () -> Arrays.stream(answers).allMatch(answer -> answer.reply != null), MAX_STEPS, "all reads complete");
         assertThat(done("read") - before).isEqualTo(1);
         assertThat(answers)
                 .allSatisfy(answer -> assertThat(answer.data).isEqualTo(Arrays.copyOfRange(data, 300_000, 310_000)));
@@ -465,7 +475,7 @@ class TieringTest {
                     return answer.reply != null;
                 },
                 MAX_STEPS,
-                "the read has been repeated");
+                "the read is retried");
         assertThat(answer.data).isNotEmpty().isEqualTo(Arrays.copyOf(data, answer.data.length));
     }
 
@@ -492,9 +502,9 @@ class TieringTest {
             settle();
             restart();
         }
-        simulation.runUntil(() -> tier.hasSettled() && done("merge") > 0, MAX_STEPS, "they are joined");
+        simulation.runUntil(() -> tier.hasSettled() && done("merge") > 0, MAX_STEPS, "chunks are merged");
         assertThat(done("delete"))
-                .as("a rebuild needs the sources until a checkpoint names their target")
+                .as("a rebuild needs the merge sources until a checkpoint references the target")
                 .isZero();
         simulation.runFor(PartitionOptions.DEFAULT.checkpointMillis() * 1_000);
         settle();
@@ -514,7 +524,7 @@ class TieringTest {
             append("a", 1_000);
             settle();
         }
-        simulation.runUntil(() -> tier.hasSettled() && done("merge") > 0, MAX_STEPS, "the small ones are joined");
+        simulation.runUntil(() -> tier.hasSettled() && done("merge") > 0, MAX_STEPS, "small chunks are merged");
         assertThat(tier.storage.names()).containsAll(large);
     }
 
@@ -534,11 +544,14 @@ class TieringTest {
             appendMany("b", 3);
             settle();
         }
-        simulation.runUntil(() -> tier.hasSettled() && done("merge") > 0, MAX_STEPS, "others are joined");
+        simulation.runUntil(() -> tier.hasSettled() && done("merge") > 0, MAX_STEPS, "other chunks are merged");
         assertThat(read("a", 0, data.length)).isEqualTo(data);
     }
 
-    /** The chunk that a segment is written to goes on behind a transaction that was merged in between. */
+    /**
+     * Writes continue in the segment's open chunk after a transaction is merged, which splits the chunk into two
+     * pieces.
+     */
     @Test
     void aChunkInSeveralPiecesIsJoinedOnce() {
         String transaction = "a#transaction.00000000000000000000000000000001";
@@ -552,7 +565,7 @@ class TieringTest {
         settle();
         assertThat(tier.storage.names()).hasSize(2);
         restart();
-        simulation.runUntil(() -> tier.storage.names().size() == 1, MAX_STEPS, "they are joined");
+        simulation.runUntil(() -> tier.storage.names().size() == 1, MAX_STEPS, "chunks are merged");
         assertThat(read("a", 0, 4_000)).isEqualTo(ByteBufUtil.getBytes(Unpooled.wrappedBuffer(before, merged, after)));
     }
 }

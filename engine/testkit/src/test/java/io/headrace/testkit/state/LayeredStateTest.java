@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The contract over layers that move down, come back and are half written all the time. */
+/** Runs the keyed state contract while layers are constantly frozen, unfrozen, and partially or fully written. */
 class LayeredStateTest extends KeyedStateContract {
 
     @Override
@@ -159,7 +159,10 @@ class LayeredStateTest extends KeyedStateContract {
                         .containsExactly((byte) 1, (byte) 3));
     }
 
-    /** Executes each read until nothing is missing any more, and lets layers move before each change. */
+    /**
+     * Retries each read until its rows are loaded, and randomly freezes, unfreezes or writes a layer before each
+     * change.
+     */
     private static final class Shifting implements KeyedState {
         private static final int PAGE = 7;
 
@@ -251,7 +254,7 @@ class LayeredStateTest extends KeyedStateContract {
                 map.remove(key);
             }
 
-            /** Walks a few rows at a time, each time in a walk of its own. */
+            /** Reads a few rows at a time, using a new scan for each page. */
             @Override
             public ByteScan scan(byte[] from, int maxRemoved) {
                 return new ByteScan() {

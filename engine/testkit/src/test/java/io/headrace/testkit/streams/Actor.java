@@ -8,7 +8,7 @@ import io.headrace.engine.streams.api.StreamReply;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
-/** Somebody who does one thing after the other, each when the one before is done with and a while has passed. */
+/** A simulated client that performs one operation at a time, at random intervals. */
 abstract class Actor {
     final StreamsWorld world;
     final DataPath data;
@@ -34,10 +34,10 @@ abstract class Actor {
         }
     }
 
-    /** Does the next thing: at most one command. */
+    /** Performs the next step, sending at most one command. */
     abstract void proceed();
 
-    /** Whether what it was at has an end. */
+    /** Returns true if the actor has no unfinished work. */
     abstract boolean isIdle();
 
     final boolean isDone() {
@@ -52,7 +52,7 @@ abstract class Actor {
         });
     }
 
-    /** Sends a command to a segment; {@code onLost} is told if there is no answer. */
+    /** Sends a command to a segment. Runs {@code onLost} if no reply is received. */
     final void send(
             String segment,
             LongFunction<? extends SegmentCommand> command,

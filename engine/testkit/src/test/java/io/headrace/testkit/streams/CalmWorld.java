@@ -20,17 +20,17 @@ import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A world in which nothing goes wrong but one thing: an owner crashes right after, or a while after, a certain frame. */
+/** A simulation with a single fault: an owner crashes immediately or shortly after a given frame. */
 final class CalmWorld {
     private static final long MAX_STEPS = 200_000;
 
     /** Longer than any lease. */
     private static final long LEASES_MICROS = 700_000_000L;
 
-    /** All events are of this size. */
+    /** The size of every event. */
     static final long EVENT_BYTES = 23;
 
-    /** Which owners crash: those of {@code streams} partitions or those of {@code segments} partitions. */
+    /** The type of partition whose owner crashes. */
     enum Victim {
         STREAMS,
         SEGMENTS
@@ -41,7 +41,7 @@ final class CalmWorld {
     private final DataPath data;
     private int events;
 
-    // The crash.
+    // Crash injection state.
     private @Nullable Victim victim;
     private int crashAt;
     private long delayMicros;
@@ -54,7 +54,7 @@ final class CalmWorld {
         world.finish();
         data = new DataPath(world);
         world.partitions().forEach(SimulatedPartition::start);
-        until(() -> world.partitions().stream().allMatch(p -> world.ownerOf(p) != null), "all serve");
+        until(() -> world.partitions().stream().allMatch(p -> world.ownerOf(p) != null), "all partitions are serving");
     }
 
     private List<? extends SimulatedPartition<?, ?>> victims() {
@@ -62,9 +62,11 @@ final class CalmWorld {
     }
 
     /**
-     * From here on the owner crashes that has the n-th frame of all such owners stored.
+     * Schedules a crash of the owner that stores the n-th frame from now, counted across all partitions of the given
+     * type.
      *
-     * @param micros time until the crash: with some of it the owner hears that its frame is stored, and others hear of it
+     * @param micros the delay before the crash; longer delays let the acknowledgement reach the owner, and its outputs
+     *     reach their receivers
      */
     void crashAfter(Victim which, int frame, long micros) {
         victim = which;
@@ -73,7 +75,7 @@ final class CalmWorld {
         framesSeen = frames();
     }
 
-    /** Whether there have been as many frames. */
+    /** Returns whether the crash frame has been reached. */
     boolean hasCrashed() {
         return crashed;
     }
@@ -86,7 +88,7 @@ final class CalmWorld {
 
     private void step() {
         if (!simulation.step()) {
-            throw simulation.violation("the world stands still");
+            throw simulation.violation("simulation has no tasks left");
         }
         if (victim == null || crashed) {
             return;
@@ -115,17 +117,17 @@ final class CalmWorld {
     private void until(BooleanSupplier goal, String what) {
         for (long left = MAX_STEPS; !goal.getAsBoolean(); left--) {
             if (left == 0) {
-                throw simulation.violation("never came true: " + what);
+                throw simulation.violation("condition not met: " + what);
             }
             step();
         }
     }
 
-    /** Asks until there is an answer. */
+    /** Sends a command and retries until a reply arrives. */
     StreamReply ask(StreamCommand command) {
         List<StreamReply> replies = new ArrayList<>();
         world.ask(command, replies::add);
-        until(() -> !replies.isEmpty(), "an answer to " + command);
+        until(() -> !replies.isEmpty(), "reply to " + command);
         return replies.get(0);
     }
 
@@ -166,7 +168,7 @@ final class CalmWorld {
                         segment, writer, line, 1, 1, SegmentCommand.UNCONDITIONAL, StreamEvents.encode(event, key, 1)),
                 reply -> done[0] = reply instanceof SegmentReply.Appended,
                 () -> {});
-        until(() -> done[0], "an event in " + segment);
+        until(() -> done[0], "append to " + segment);
     }
 
     void awaitState(StreamName stream, UUID transaction, TransactionState state) {
@@ -175,7 +177,7 @@ final class CalmWorld {
         }
     }
 
-    /** Waits a moment. */
+    /** Advances virtual time by one millisecond. */
     void pause() {
         simulationFor(1_000);
     }
@@ -187,7 +189,7 @@ final class CalmWorld {
         } while (views().stream().anyMatch(view -> !view.unfinished().isEmpty()));
     }
 
-    /** Waits until every lease is over. */
+    /** Waits until all leases have expired. */
     void letLeasesEnd() {
         world.partitions().forEach(partition -> partition.tickSlowly(200));
         simulation.runFor(LEASES_MICROS);
@@ -198,23 +200,23 @@ final class CalmWorld {
     private void simulationFor(long micros) {
         long end = simulation.micros() + micros;
         simulation.after(micros, () -> {});
-        until(() -> simulation.micros() >= end, "time passes");
+        until(() -> simulation.micros() >= end, "delay elapses");
     }
 
     List<StreamsView> views() {
         return StreamsSimulation.views(world);
     }
 
-    /** All segments with their content; each must be of use, and each that is of use must be there. */
+    /** Verifies that no segment is missing or orphaned, and returns the contents of all segments. */
     String audit() {
         StreamsAudit audit = new StreamsAudit(world);
         audit.begin();
-        until(audit::isComplete, "the audit");
+        until(audit::isComplete, "audit completes");
         audit.checkSegments(views());
         return audit.toString();
     }
 
-    /** Ends everything. */
+    /** Stops all owners and verifies that every command has completed. */
     void close() {
         world.partitions().forEach(SimulatedPartition::crashAll);
         simulation.runUntilIdle(MAX_STEPS);

@@ -13,11 +13,11 @@ import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The connections of one client to the {@code segments} partitions, made when they are needed. */
+/** Manages one client's connections to the {@code segments} partitions, opening them on demand. */
 final class DataPath {
     private static final int MAX_WAIT_MICROS = 30_000;
 
-    /** A connection and those who wait for something that comes over it. */
+    /** A connection and its pending requests. */
     private static final class Line {
         final List<Runnable> waiting = new ArrayList<>();
 
@@ -33,10 +33,11 @@ final class DataPath {
     }
 
     /**
-     * Sends a command; exactly one of the two is told. The receiver of a reply with data must not keep the buffer.
+     * Sends a command and invokes exactly one of the two callbacks. {@code onReply} must not keep a reference to the
+     * reply's data buffer.
      *
-     * @param command given the number of the connection
-     * @param onLost the connection broke or could not be made; the command may have had its effect
+     * @param command creates the command from the connection ID
+     * @param onLost called if the connection fails or cannot be established; the command may have taken effect
      */
     void send(
             String segment,
@@ -56,7 +57,10 @@ final class DataPath {
         });
     }
 
-    /** Whether what was set up for a segment still stands: the number of the connection, 0 if there is none. */
+    /**
+     * Returns the ID of the connection used for a segment, or 0 if there is none. A changed ID invalidates the append
+     * setup.
+     */
     long connectionTo(String segment) {
         Line line = lines.get(world.segmentsOf(segment).name());
         return line == null || line.connection == null ? 0 : line.connection.id;

@@ -28,7 +28,9 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Whatever goes wrong while callers wait for work to end: each is answered once. The simulation checks that. */
+/**
+ * Injects failures while callers wait for a workflow. The simulation verifies that each command completes exactly once.
+ */
 class ErrorInWorkTest {
     private static final long MAX_STEPS = 100_000;
     private static final StreamCommand CREATE =
@@ -37,12 +39,12 @@ class ErrorInWorkTest {
 
     private final Simulation simulation = new Simulation(13);
 
-    /** A turn fails instead of logging its n-th record; 0 for never. */
+    /** If set to n, a turn fails instead of logging its n-th record; 0 disables the failure. */
     private int failingRecord;
 
     private boolean failsAtEnd;
 
-    /** Calls to segments that wait for an answer. */
+    /** Segment calls awaiting a reply. */
     private final List<ReplyTo<SegmentReply>> calls = new ArrayList<>();
 
     private final SimulatedPartition<StreamCommand, StreamReply> partition = new SimulatedPartition<>(
@@ -66,7 +68,7 @@ class ErrorInWorkTest {
                     Turn<StreamCommand, StreamReply> turn) {
                 super.execute(command, replyTo, new FailingTurn(turn));
                 if (failsAtEnd) {
-                    throw new IllegalStateException("as the test wants it");
+                    throw new IllegalStateException("injected failure");
                 }
             }
         };
@@ -82,14 +84,14 @@ class ErrorInWorkTest {
         @Override
         public void log(LogRecord record) {
             if (++records == failingRecord) {
-                throw new IllegalStateException("as the test wants it");
+                throw new IllegalStateException("injected failure");
             }
             super.log(record);
         }
     }
 
     private SimulatedPartition<StreamCommand, StreamReply>.Owner start() {
-        // The machine does things by itself, as time passes: not in this test.
+        // Slow down ticks to suppress the state machine's background work.
         partition.tickSlowly(1_000);
         var started = partition.start();
         simulation.runUntil(started::isServing, MAX_STEPS, "serving");
@@ -116,7 +118,7 @@ class ErrorInWorkTest {
         assertThat(owner.isGone()).isTrue();
     }
 
-    /** Nobody would go on with the work. */
+    /** Otherwise the workflow would never resume. */
     @Test
     void aCallerWhoseWorkGetsAnAnswerThatFails() {
         send(new StreamCommand.CreateScope("s"));
@@ -144,7 +146,7 @@ class ErrorInWorkTest {
         send(CREATE);
         send(DELETE);
         assertThat(owner.unanswered()).isEqualTo(2);
-        // The first two end the creation, with the third the deletion would begin.
+        // The first two records complete the creation; the third would start the deletion.
         failingRecord = 3;
         calls.get(0).reply(SegmentReply.Ok.INSTANCE);
         simulation.runFor(100_000);

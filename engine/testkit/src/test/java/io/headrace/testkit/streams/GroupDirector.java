@@ -22,21 +22,21 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Creates a reader group over some streams, changes which ones, reports positions, deletes it and creates it again. */
+/** Repeatedly creates a reader group, changes its streams, reports positions and deletes it. */
 final class GroupDirector extends Actor {
     private final String scope;
     private final String group;
     private final List<StreamCast> casts;
 
-    /** What is in force, as far as it knows; null if there is no group. */
+    /** The last known configuration, or null if the group does not exist. */
     private @Nullable ReaderGroupConfiguration stored;
 
-    /** What it wants to be in force. */
+    /** The configuration to apply next. */
     private @Nullable ReaderGroupConfiguration wanted;
 
     private boolean deleting;
 
-    /** The streams of the group that could be used when it was made what it is. */
+    /** The group's streams that were usable when the configuration was applied. */
     private final SortedMap<StreamName, StreamLife> lives = new TreeMap<>();
 
     GroupDirector(StreamsWorld world, String scope, String group, List<StreamCast> casts) {
@@ -129,7 +129,7 @@ final class GroupDirector extends Actor {
                 stored = next;
                 wanted = null;
             } else {
-                // A repeated command finds what it has done itself.
+                // An earlier attempt of a retried command may already have succeeded.
                 expect(updated.status() == UpdateReaderGroupStatus.INVALID_CONFIG, reply);
                 ask(new StreamCommand.GetReaderGroup(scope, group), found -> {
                     ReaderGroup known = (ReaderGroup) found;
@@ -163,7 +163,7 @@ final class GroupDirector extends Actor {
         });
     }
 
-    /** Says of one stream that nothing before its head is needed. */
+    /** Reports the head of a random stream as the group's position. */
     private void report(ReaderGroupConfiguration present) {
         if (lives.isEmpty()) {
             return;
@@ -181,7 +181,7 @@ final class GroupDirector extends Actor {
         });
     }
 
-    /** In the end, subscriptions are those of the group as it is. */
+    /** Verifies that the final subscriptions match the group's configuration. */
     void check(List<StreamsView> views) {
         for (StreamsView view : views) {
             for (StreamsView.Stream stream : view.streams()) {
@@ -193,16 +193,19 @@ final class GroupDirector extends Actor {
     private void check(StreamName stream, StreamsView.@Nullable Subscription found) {
         ReaderGroupConfiguration present = stored;
         if (present == null || !present.isSubscriber() || !present.startCuts().containsKey(stream)) {
-            require(found == null, stream + " has the subscription " + found + " of the group " + present);
+            require(found == null, stream + " has unexpected subscription " + found + " for group " + present);
             return;
         }
         boolean right =
                 found != null && found.groupId().equals(present.id()) && found.generation() == present.generation();
-        require(right, stream + " has the subscription " + found + ", not that of the group " + present);
+        require(right, stream + " has subscription " + found + ", which does not match group " + present);
     }
 
     private void expect(boolean condition, StreamReply reply) {
-        require(condition, "group " + scope + "/" + group + " is answered with " + reply + ", wanted was " + wanted);
+        require(
+                condition,
+                "unexpected reply for group " + scope + "/" + group + ": " + reply + "; requested configuration: "
+                        + wanted);
     }
 
     private void require(boolean condition, String what) {

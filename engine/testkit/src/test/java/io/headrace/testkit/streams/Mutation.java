@@ -9,7 +9,7 @@ import io.headrace.engine.streams.api.StreamCalls;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 
-/** What a run makes wrong on purpose, to see that it is noticed; this one changes nothing. */
+/** Injects a deliberate bug to verify that the simulation detects it. The base class changes nothing. */
 class Mutation {
     static final Mutation NONE = new Mutation();
 
@@ -21,12 +21,12 @@ class Mutation {
         return right;
     }
 
-    /** What one owner of a {@code streams} partition says to segments. */
+    /** Wraps the calls from a {@code streams} partition owner to segments. */
     SegmentCalls segmentCalls(SegmentCalls right) {
         return right;
     }
 
-    /** What one owner of a {@code streams} partition says to its kind. */
+    /** Wraps the calls from a {@code streams} partition owner to {@code streams} partitions. */
     StreamCalls streamCalls(StreamCalls right) {
         return right;
     }

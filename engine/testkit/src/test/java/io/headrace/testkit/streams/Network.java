@@ -4,20 +4,20 @@ package io.headrace.testkit.streams;
 import io.headrace.testkit.sim.Simulation;
 import java.util.random.RandomGenerator;
 
-/** The way between processes: messages take their time, overtake each other, get lost and come twice. */
+/** A simulated network that delays, reorders, drops and duplicates messages. */
 final class Network {
 
     /**
-     * How badly it behaves; probabilities are for each message.
+     * Fault injection settings. Probabilities are per message.
      *
-     * @param maxDelayMicros the usual time on the way is spread evenly from 0 to this
-     * @param slow probability that a message takes up to a thousand times as long
-     * @param doubled a message comes twice, the second time often late
+     * @param maxDelayMicros the upper bound of the normal, uniformly distributed latency
+     * @param slow probability that a message takes up to 1,000 times longer
+     * @param doubled probability that a message is duplicated; the duplicate often arrives late
      */
     record Faults(long maxDelayMicros, double slow, double lost, double doubled) {
         static final Faults NONE = new Faults(500, 0, 0, 0);
 
-        /** A random mixture, each run another. */
+        /** Returns a random mix of faults. */
         static Faults swarm(RandomGenerator random) {
             return new Faults(
                     1 + random.nextInt(4_000), sometimes(random, 0.1), sometimes(random, 0.2), sometimes(random, 0.2));

@@ -8,7 +8,7 @@ import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 import io.netty.buffer.ByteBuf;
 
-/** Keeps nothing: for those who only want to see what is applied. */
+/** A no-op state machine, for wrappers that only observe the applied records. */
 final class NothingMachine implements StateMachine<StreamCommand, StreamReply> {
     @Override
     public void execute(

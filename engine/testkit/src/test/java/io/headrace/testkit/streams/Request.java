@@ -8,8 +8,8 @@ import io.headrace.engine.streams.api.StreamReply.Code;
 import java.util.function.Consumer;
 
 /**
- * One command of a client. It is sent again after a while without an answer, and after an answer that asks for that. When
- * the client goes on, no copy of it is on its way any more.
+ * A client command that is retried after a timeout or a retriable error. The callback runs only when no attempt is
+ * still in transit.
  */
 final class Request {
     private static final int MAX_LEG_MICROS = 3_000;
@@ -67,7 +67,7 @@ final class Request {
             later(BACK_OFF_MICROS, () -> again(attempt));
         } else {
             done = true;
-            // A later copy may still be on its way.
+            // A later attempt may still be in transit.
             world.simulation.after(attempt == attempts ? 0 : MAX_LEG_MICROS, () -> onReply.accept(reply));
         }
     }

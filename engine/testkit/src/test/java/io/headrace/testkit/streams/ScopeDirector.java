@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
-/** Fills a scope with things, then removes it with all of them, or each of them by hand, over and over. */
+/** Repeatedly populates a scope and then deletes it, either recursively or one resource at a time. */
 final class ScopeDirector extends Actor {
     private static final String GROUP = "group";
     private static final String TABLE = "table";
@@ -28,7 +28,7 @@ final class ScopeDirector extends Actor {
     private final StreamName elsewhere;
     private final Deque<StreamCommand> script = new ArrayDeque<>();
 
-    /** @param elsewhere a stream of another scope, which may exist or not */
+    /** @param elsewhere a stream in another scope, which need not exist */
     ScopeDirector(StreamsWorld world, String scope, StreamName elsewhere) {
         super(world, 60_000);
         this.scope = scope;
@@ -106,7 +106,7 @@ final class ScopeDirector extends Actor {
             right = reply.equals(new Exists(false));
         }
         if (!right) {
-            throw world.simulation.violation(command + " is answered with " + reply);
+            throw world.simulation.violation("unexpected reply to " + command + ": " + reply);
         }
     }
 }

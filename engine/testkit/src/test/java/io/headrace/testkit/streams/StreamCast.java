@@ -10,7 +10,7 @@ import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One name of a stream, with all who use it, and the stream that bears it at present. */
+/** A stream name and its current incarnation, shared by all actors that use the stream. */
 final class StreamCast {
     /** Longer than a run. */
     private static final long AGGREGATION_MILLIS = 3_600_000;
@@ -21,7 +21,7 @@ final class StreamCast {
     @Nullable
     StreamLife life;
 
-    /** Null keeps everything, if clients do. */
+    /** The retention policy, or null to keep all data that clients do not truncate. */
     final @Nullable RetentionPolicy retention;
 
     StreamCast(StreamName name, @Nullable RetentionPolicy retention) {
@@ -29,12 +29,12 @@ final class StreamCast {
         this.retention = retention;
     }
 
-    /** What the stream is to be, with some number of segments. Watermarks wait for silent writers. */
+    /** Returns the stream configuration for a scaling policy. Inactive writers continue to hold back watermarks. */
     StreamConfiguration configuration(ScalingPolicy scaling) {
         return new StreamConfiguration(scaling, retention, AGGREGATION_MILLIS, Collections.emptySortedSet(), 0);
     }
 
-    /** The stream, if it can be used; else null. */
+    /** Returns the current incarnation if it is usable, otherwise null. */
     @Nullable
     StreamLife open() {
         StreamLife now = life;

@@ -10,7 +10,7 @@ import io.headrace.engine.streams.api.StreamReply.DeleteStreamStatus;
 import io.headrace.engine.streams.api.StreamReply.Failed;
 import io.headrace.engine.streams.api.StreamReply.UpdateStreamStatus;
 
-/** Creates a stream, and now and then seals it, deletes it and creates another of the same name. */
+/** Creates a stream and occasionally seals, deletes and recreates it. */
 final class StreamDirector extends Actor {
     private enum Step {
         CREATE_SCOPE,
@@ -20,7 +20,7 @@ final class StreamDirector extends Actor {
         DELETE
     }
 
-    /** Events a second that some writers reach. */
+    /** A target rate in events per second, low enough for some writers to reach. */
     static final int BUSY = 40;
 
     private final StreamCast cast;
@@ -28,7 +28,7 @@ final class StreamDirector extends Actor {
     private final boolean forgets;
     private Step step = Step.CREATE_SCOPE;
 
-    /** @param ends probability that the stream is sealed at some moment */
+    /** @param ends probability that the stream is sealed at any given step */
     StreamDirector(StreamsWorld world, StreamCast cast, double ends, boolean forgets) {
         super(world, 50_000);
         this.cast = cast;
@@ -79,7 +79,7 @@ final class StreamDirector extends Actor {
                 ? new ScalingPolicy(ScalingPolicy.Type.BY_RATE_IN_EVENTS_PER_SEC, BUSY, 2, segments)
                 : ScalingPolicy.fixed(segments);
         ask(new StreamCommand.CreateStream(cast.name, cast.configuration(scaling)), reply -> {
-            // The one or the other: a repeated command finds what it made itself.
+            // STREAM_EXISTS means that an earlier attempt of a retried command succeeded.
             expect(reply == CreateStreamStatus.SUCCESS || reply == CreateStreamStatus.STREAM_EXISTS, reply);
             life.open = true;
             step = Step.LIVE;
@@ -109,7 +109,7 @@ final class StreamDirector extends Actor {
 
     private void expect(boolean condition, StreamReply reply) {
         if (!condition) {
-            throw world.simulation.violation(cast.name + ": not expected at " + step + ": " + reply);
+            throw world.simulation.violation(cast.name + ": unexpected reply in step " + step + ": " + reply);
         }
     }
 }

@@ -8,11 +8,11 @@ import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Events that say whose they are, for which key, and which one of that writer and key. */
+/** Encodes and parses events that carry their writer, routing key and sequence number for that writer and key. */
 final class StreamEvents {
     private static final int KEY_SHIFT = 40;
 
-    /** An event that was found in a segment. */
+    /** An event parsed from a segment. */
     record Found(int writer, int key, long number, long offset) {}
 
     private StreamEvents() {}
@@ -22,7 +22,7 @@ final class StreamEvents {
         return Unpooled.wrappedBuffer(SegmentEvents.encode(writer, both, (int) (number * 7 % 23)));
     }
 
-    /** Bytes of the whole events at the beginning of what is readable. */
+    /** Returns the total size of the complete events at the start of the readable bytes. */
     static int wholeEvents(ByteBuf content) {
         int at = content.readerIndex();
         while (content.writerIndex() - at >= SegmentEvents.HEADER_BYTES) {

@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Prepares some transactions for each checkpoint and commits them together. Sometimes it crashes before it knows whether a
- * checkpoint was committed. Then it commits that again, with the same transactions or with others.
+ * Simulates a job that prepares several transactions per checkpoint and commits them together. It sometimes crashes
+ * with the commit outcome unknown, and then commits the checkpoint again with the same or different transactions.
  */
 final class StreamJob extends TransactionActor {
     private enum Step {
@@ -28,10 +28,10 @@ final class StreamJob extends TransactionActor {
     private Step step = Step.OPEN;
     private long checkpoint = 1;
 
-    /** Of this checkpoint. */
+    /** Transactions prepared for the current checkpoint. */
     private List<Transaction> prepared = new ArrayList<>();
 
-    /** Of this checkpoint, too, from before a crash. */
+    /** Transactions prepared for the current checkpoint before a crash. */
     private List<Transaction> former = new ArrayList<>();
 
     StreamJob(StreamsWorld world, StreamCast cast, int paceMicros) {
@@ -68,7 +68,7 @@ final class StreamJob extends TransactionActor {
         }
     }
 
-    /** Begins with the next checkpoint. */
+    /** Starts the next checkpoint. */
     private void begin() {
         life = null;
         prepared = new ArrayList<>();
@@ -89,7 +89,7 @@ final class StreamJob extends TransactionActor {
         }
     }
 
-    /** Takes up the transactions from before the crash, as they are. */
+    /** Reuses the transactions prepared before the crash. */
     private void repeat() {
         prepared = former;
         former = new ArrayList<>();
@@ -119,7 +119,7 @@ final class StreamJob extends TransactionActor {
                         prepared.add(t);
                         step = world.random.nextBoolean() ? Step.COMMIT : Step.OPEN;
                     } else {
-                        // Its lease has ended, or the stream is being sealed.
+                        // The lease has expired, or the stream is being sealed.
                         t.in = false;
                         step = Step.OPEN;
                     }
@@ -162,8 +162,8 @@ final class StreamJob extends TransactionActor {
             return;
         }
         if (!(reply instanceof TransactionsCommitted these) || (!these.committed() && former.isEmpty())) {
-            throw world.simulation.violation(
-                    "checkpoint " + checkpoint + " of " + owner + " in " + cast.name + " is answered with " + reply);
+            throw world.simulation.violation("unexpected commit reply for checkpoint " + checkpoint + " of " + owner
+                    + " in " + cast.name + ": " + reply);
         }
         for (Transaction t : mine) {
             t.in = these.committed();
@@ -173,7 +173,7 @@ final class StreamJob extends TransactionActor {
         step = Step.CLEAN;
     }
 
-    /** Aborts whatever is left of this checkpoint. */
+    /** Aborts the checkpoint's remaining transactions. */
     private void clean() {
         ask(new StreamCommand.AbortTransactions(cast.name, owner), reply -> {
             if (!(reply instanceof TransactionsAborted aborted) || aborted.left() == 0) {

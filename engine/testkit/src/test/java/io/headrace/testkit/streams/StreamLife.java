@@ -11,10 +11,10 @@ import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** One stream from its creation to its deletion, and what its clients did in it. */
+/** One incarnation of a stream, from creation to deletion, and the operations that clients performed on it. */
 final class StreamLife {
 
-    /** A transaction and what its client knows of it. */
+    /** The client's view of a transaction. */
     static final class Transaction {
         final UUID id;
         final int writer;
@@ -22,7 +22,7 @@ final class StreamLife {
         long commitSent = Long.MAX_VALUE;
         long commitTold = Long.MAX_VALUE;
 
-        /** True: it is in for good; false: it is out for good; null: nobody knows. */
+        /** True if committed, false if it can never commit, or null if the outcome is unknown. */
         @Nullable
         Boolean in;
 
@@ -32,21 +32,21 @@ final class StreamLife {
         }
     }
 
-    /** Number of routing keys, at equal distances in the key space. */
+    /** Number of routing keys, evenly spaced in the key space. */
     static final int KEYS = 8;
 
     final StreamName name;
 
-    /** Whether data may be given up. */
+    /** Whether the stream may be truncated. */
     final boolean truncates;
 
-    /** Writers and transactions may go on. */
+    /** Whether writers and transactions may use the stream. */
     boolean open;
 
     boolean sealAsked;
     boolean deleted;
 
-    /** The newest event of each writer and key that was sent. */
+    /** The last event number sent per writer and key. */
     private final Map<String, Long> sent = new HashMap<>();
 
     private final Set<String> acknowledged = new HashSet<>();
@@ -58,12 +58,12 @@ final class StreamLife {
         this.truncates = truncates;
     }
 
-    /** Where a key lies in the key space. */
+    /** Returns a key's position in the key space. */
     static double position(int key) {
         return (key + 0.5) / KEYS;
     }
 
-    /** Number of the next event of a writer for a key. */
+    /** Returns the next event number for a writer and key. */
     long next(int writer, int key) {
         return sent.merge(writer + ":" + key, 1L, Long::sum);
     }
@@ -72,7 +72,7 @@ final class StreamLife {
         acknowledged.add(event(writer, key, number));
     }
 
-    /** Whether the event is in the stream will never be known. */
+    /** Marks an event whose write outcome will never be known. */
     void doubt(int writer, int key, long number) {
         doubtful.add(event(writer, key, number));
     }

@@ -5,7 +5,7 @@ import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.api.StreamReply.NoteTimestampStatus;
 
-/** A writer that says what time it has come to, and where. It writes nothing; others do. */
+/** Reports writer timestamps and positions for watermarking, without writing events itself. */
 final class StreamNoter extends TailActor {
     private final String writer;
 
@@ -20,7 +20,7 @@ final class StreamNoter extends TailActor {
             if (now.open) {
                 expect(
                         reply == NoteTimestampStatus.SUCCESS,
-                        "a later note of " + writer + " is answered with " + reply);
+                        "unexpected reply to a newer timestamp from " + writer + ": " + reply);
             }
             world.told.notes++;
         });

@@ -21,8 +21,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a stream from its head on, segment after segment, a segment only when all that it follows have been read to
- * their ends. Events of one writer and key must come in order, without gaps, whatever was scaled in between.
+ * Reads a stream from its head, starting each segment only after all its predecessors are fully read. Verifies that
+ * events arrive in order and without gaps per writer and key, across scaling.
  */
 final class StreamReader extends Actor {
     private final StreamCast cast;
@@ -31,22 +31,22 @@ final class StreamReader extends Actor {
     private boolean started;
     private boolean fromBeginning;
 
-    /** Where it is in the segments that it reads. */
+    /** Read offsets of the active segments. */
     private final SortedMap<Long, Long> offsets = new TreeMap<>();
 
-    /** Segments that were read to their ends, where these are, and whose successors are not known yet. */
+    /** End offsets of fully read segments whose successors have not been fetched yet. */
     private final NavigableMap<Long, Long> ended = new TreeMap<>();
 
     /** Segments whose successors are known. */
     private final Set<Long> passed = new HashSet<>();
 
-    /** Segments that follow ones that were read, and what else they follow. */
+    /** Pending successor segments, mapped to their predecessors. */
     private final Map<Long, List<Long>> next = new HashMap<>();
 
     private final Map<String, Long> last = new HashMap<>();
     private final Map<Long, ByteBuf> rests = new HashMap<>();
 
-    /** @param truncates probability that it gives up, at some moment, what it has read */
+    /** @param truncates probability that the reader truncates the stream at its position at any given step */
     StreamReader(StreamsWorld world, StreamCast cast, int paceMicros, double truncates) {
         super(world, paceMicros);
         this.cast = cast;
@@ -75,7 +75,7 @@ final class StreamReader extends Actor {
         } else if (!offsets.isEmpty()) {
             read(now);
         } else if (!now.sealAsked && next.isEmpty()) {
-            throw world.simulation.violation("a reader came to the end of " + cast.name + ", which nobody sealed");
+            throw world.simulation.violation("reader reached the end of unsealed stream " + cast.name);
         }
     }
 
@@ -114,7 +114,7 @@ final class StreamReader extends Actor {
         });
         ask(new StreamCommand.TruncateStream(cast.name, new StreamCut(cut)), reply -> {
             if (reply != UpdateStreamStatus.SUCCESS && !now.sealAsked) {
-                throw world.simulation.violation(cast.name + " is not truncated at " + cut + ": " + reply);
+                throw world.simulation.violation("failed to truncate " + cast.name + " at " + cut + ": " + reply);
             }
         });
     }
@@ -160,11 +160,12 @@ final class StreamReader extends Actor {
                     } else if (now.truncates || now.sealAsked) {
                         restart();
                     } else {
-                        throw world.simulation.violation(segment + " cannot be read at " + offset + ": " + reply);
+                        throw world.simulation.violation(
+                                "failed to read " + segment + " at offset " + offset + ": " + reply);
                     }
                 },
                 () -> answered[0] = true);
-        // At the tail there may be nothing for ever.
+        // A tail read may never complete.
         world.simulation.after(20_000 + world.random.nextInt(200_000), () -> {
             if (!answered[0]) {
                 data.breakOff(segment);
@@ -177,11 +178,11 @@ final class StreamReader extends Actor {
         ended.put(id, offset);
         ByteBuf rest = rests.remove(id);
         if (rest != null && rest.isReadable()) {
-            throw world.simulation.violation(cast.name + ": segment " + id + " ends inside an event");
+            throw world.simulation.violation(cast.name + ": segment " + id + " ends with a partial event");
         }
     }
 
-    /** Takes the whole events that have been read. */
+    /** Consumes and verifies the complete events read so far. */
     private void take(StreamLife now, long id, long offset, ByteBuf data) {
         ByteBuf all = rests.computeIfAbsent(id, i -> Unpooled.buffer());
         all.writeBytes(data.duplicate());
@@ -198,8 +199,8 @@ final class StreamReader extends Actor {
                 expected++;
             }
             if (event.number() != expected) {
-                throw world.simulation.violation("a reader of " + cast.name + " finds " + event + " in segment " + id
-                        + " where number " + expected + " was expected");
+                throw world.simulation.violation("reader of " + cast.name + " found " + event + " in segment " + id
+                        + ", expected event number " + expected);
             }
         }
         all.discardReadBytes();

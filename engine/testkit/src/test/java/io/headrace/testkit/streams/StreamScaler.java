@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Splits and merges segments of a stream, and changes how many it wants. */
+/** Splits and merges a stream's segments and changes its scaling policy. */
 final class StreamScaler extends Actor {
     private static final int MAX_SEGMENTS = 5;
 
-    /** Bounds that differ by no more are the same one, computed in different ways. */
+    /** Floating-point tolerance for comparing key range bounds. */
     private static final double ROUNDING = 1e-9;
 
     private final StreamCast cast;
@@ -72,7 +72,7 @@ final class StreamScaler extends Actor {
         });
     }
 
-    /** Repeats the wish, which must have the same answer, or asks whether it is fulfilled. */
+    /** Either repeats the scale request, which must return the same reply, or polls for completion. */
     private void follow(StreamCommand.Scale scale, ScaleStarted started) {
         StreamLife life = scaled;
         if (life == null || life.deleted) {
@@ -82,7 +82,7 @@ final class StreamScaler extends Actor {
             ask(scale, reply -> {
                 if (!life.deleted && !reply.equals(started)) {
                     throw world.simulation.violation(
-                            "repeated " + scale + " is answered with " + reply + ", not with " + started);
+                            "retry of " + scale + " returned " + reply + ", expected " + started);
                 }
             });
         } else {
@@ -97,18 +97,18 @@ final class StreamScaler extends Actor {
 
     private void check(StreamCommand.Scale scale, ScaleStarted started) {
         if (started.segments().size() != scale.ranges().size()) {
-            throw world.simulation.violation(scale + " is answered with " + started);
+            throw world.simulation.violation("wrong segment count in reply to " + scale + ": " + started);
         }
         for (int i = 0; i < scale.ranges().size(); i++) {
             SegmentRange wanted = scale.ranges().get(i);
             SegmentRange made = started.segments().get(i);
             if (Math.abs(wanted.low() - made.low()) > ROUNDING || Math.abs(wanted.high() - made.high()) > ROUNDING) {
-                throw world.simulation.violation(scale + " is answered with " + started);
+                throw world.simulation.violation("wrong key range in reply to " + scale + ": " + started);
             }
         }
     }
 
-    /** Neighbours that are to be replaced by one to three segments. */
+    /** Creates a request that replaces random adjacent segments with one to three new ones. */
     private StreamCommand.Scale wish() {
         int first = world.random.nextInt(current.size());
         int last = first + world.random.nextInt(current.size() - first);
@@ -136,7 +136,7 @@ final class StreamScaler extends Actor {
                 : new ScalingPolicy(ScalingPolicy.Type.BY_RATE_IN_EVENTS_PER_SEC, StreamDirector.BUSY, 2, 1);
         ask(new StreamCommand.UpdateStream(cast.name, cast.configuration(policy)), reply -> {
             if (reply != UpdateStreamStatus.SUCCESS && life.open) {
-                throw world.simulation.violation("an update of " + cast.name + " is answered with " + reply);
+                throw world.simulation.violation("unexpected reply to an update of " + cast.name + ": " + reply);
             }
         });
     }

@@ -10,7 +10,7 @@ import io.headrace.engine.streams.api.StreamReply.UpdateSubscriberStatus;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** A reader group that says what it does not need any more: for each life of the stream another one. */
+/** Reports consumed positions as a subscriber, using a new reader group for each incarnation of the stream. */
 final class StreamSubscriber extends TailActor {
     private static final int MANUAL = 1;
 
@@ -39,7 +39,9 @@ final class StreamSubscriber extends TailActor {
                 new UUID(world.random.nextLong(), world.random.nextLong()), MANUAL, cast.name);
         ask(new StreamCommand.CreateReaderGroup(cast.name.scope(), group + "-" + lives, wish), reply -> {
             ReaderGroupCreated created = (ReaderGroupCreated) reply;
-            expect(created.status() == CreateReaderGroupStatus.SUCCESS, "no group " + group + ": " + reply);
+            expect(
+                    created.status() == CreateReaderGroupStatus.SUCCESS,
+                    "failed to create group " + group + ": " + reply);
             id = wish.id();
             subscribed = now;
         });
@@ -49,7 +51,9 @@ final class StreamSubscriber extends TailActor {
         String subscriber = cast.name.scope() + "/" + group + "-" + lives;
         ask(new StreamCommand.UpdateSubscriberCut(cast.name, subscriber, id, 0, end), reply -> {
             if (now.open) {
-                expect(reply == UpdateSubscriberStatus.SUCCESS, subscriber + " is at " + end + ", but " + reply);
+                expect(
+                        reply == UpdateSubscriberStatus.SUCCESS,
+                        "failed to advance " + subscriber + " to " + end + ": " + reply);
             }
         });
     }

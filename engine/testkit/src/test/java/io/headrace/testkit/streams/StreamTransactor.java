@@ -5,7 +5,7 @@ import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply.TransactionState;
 import io.headrace.engine.streams.api.StreamReply.TransactionStatus;
 
-/** Opens a transaction, writes into it, waits a while, and then commits it, aborts it or leaves it alone. */
+/** Opens a transaction, writes to it, waits, and then commits, aborts or abandons it. */
 final class StreamTransactor extends TransactionActor {
     private enum Step {
         OPEN,
@@ -20,7 +20,7 @@ final class StreamTransactor extends TransactionActor {
     private Step step = Step.OPEN;
     private int patience;
 
-    /** @param lingering how often it does something else, at most, before it ends a transaction */
+    /** @param lingering the maximum number of steps to wait before ending a transaction */
     StreamTransactor(StreamsWorld world, StreamCast cast, int paceMicros, int lingering) {
         super(world, cast, paceMicros);
         this.lingering = lingering;
@@ -82,7 +82,7 @@ final class StreamTransactor extends TransactionActor {
             t.commitSent = world.simulation.micros();
             step = Step.COMMIT;
         } else {
-            // The one or the other must keep it out.
+            // Abort or abandon the transaction; either way, its events must never become visible.
             step = end < 18 ? Step.ABORT : Step.OPEN;
             if (step == Step.OPEN) {
                 t.in = false;
@@ -97,7 +97,7 @@ final class StreamTransactor extends TransactionActor {
                 t.commitTold = Math.min(t.commitTold, world.simulation.micros());
                 step = world.random.nextInt(4) == 0 ? Step.COMMIT : Step.WATCH;
             } else if (Boolean.TRUE.equals(t.in) && !now.deleted) {
-                throw world.simulation.violation("a repeated commit is answered with " + reply);
+                throw world.simulation.violation("unexpected reply to a repeated commit: " + reply);
             } else {
                 t.in = false;
                 step = Step.WATCH;
@@ -108,14 +108,14 @@ final class StreamTransactor extends TransactionActor {
     private void abort(StreamLife now, StreamLife.Transaction t) {
         ask(new StreamCommand.AbortTransaction(cast.name, t.id), reply -> {
             if (reply != TransactionStatus.SUCCESS && !now.deleted) {
-                throw world.simulation.violation("an abort is answered with " + reply);
+                throw world.simulation.violation("unexpected reply to an abort: " + reply);
             }
             t.in = false;
             step = Step.WATCH;
         });
     }
 
-    /** Waits for the end, which must be the right one. */
+    /** Polls until the transaction completes, and verifies the outcome. */
     private void watch(StreamLife now, StreamLife.Transaction t) {
         ask(new StreamCommand.GetTransactionState(cast.name, t.id), reply -> {
             TransactionState state = (TransactionState) reply;
@@ -123,7 +123,7 @@ final class StreamTransactor extends TransactionActor {
             boolean aborted = state == TransactionState.ABORTING || state == TransactionState.ABORTED;
             if (!now.deleted && !(Boolean.TRUE.equals(t.in) ? committed : aborted)) {
                 throw world.simulation.violation("transaction " + t.id + " of " + cast.name + " is " + state
-                        + ", but it is " + (Boolean.TRUE.equals(t.in) ? "in" : "out"));
+                        + ", expected " + (Boolean.TRUE.equals(t.in) ? "committed" : "aborted"));
             }
             if (now.deleted || state == TransactionState.COMMITTED || state == TransactionState.ABORTED) {
                 step = Step.OPEN;

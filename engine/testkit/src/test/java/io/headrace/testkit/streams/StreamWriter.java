@@ -15,12 +15,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes events one by one, exactly once: after a broken connection it asks the segment for the last number that it has,
- * and when a segment is sealed it goes on in those that follow.
+ * Writes events one at a time, exactly once. After reconnecting, it queries the segment's last event number; when a
+ * segment is sealed, it continues in the successors.
  */
 final class StreamWriter extends Actor {
 
-    /** An event that is to be written; its number in the segment that it was sent to last, if it was. */
+    /** An unacknowledged event, with the segment and event number of its last send attempt, if any. */
     private static final class Pending {
         final int key;
         final long number;
@@ -33,7 +33,7 @@ final class StreamWriter extends Actor {
         }
     }
 
-    /** What it knows of a segment: the connection that it has set up, and the last number that it has given to an event. */
+    /** Per-segment state: the connection used for the append setup and the last assigned event number. */
     private static final class Channel {
         long connection;
         long last;
@@ -86,7 +86,7 @@ final class StreamWriter extends Actor {
         }
     }
 
-    /** The stream is sealed or gone: nobody will tell whether the last event is in it. */
+    /** Resets the writer after the stream is sealed or deleted. The outcome of the pending event remains unknown. */
     private void giveUp() {
         if (pending != null && life != null) {
             life.doubt(number, pending.key, pending.number);
@@ -168,10 +168,12 @@ final class StreamWriter extends Actor {
                 () -> {});
     }
 
-    /** A segment is gone although it was current: it has been truncated, with what was last sent to it or not. */
+    /**
+     * Handles a current segment that was removed by truncation. The last event sent may or may not have been written.
+     */
     private void gone(StreamLife now, Pending event) {
         if (!now.truncates && !now.sealAsked) {
-            throw world.simulation.violation(cast.name + " has lost a segment of " + view);
+            throw world.simulation.violation(cast.name + " is missing one of the segments " + view);
         }
         now.doubt(number, event.key, event.number);
         pending = null;
@@ -185,19 +187,18 @@ final class StreamWriter extends Actor {
             }
             if (successors.successors().isEmpty()) {
                 if (!now.sealAsked) {
-                    throw world.simulation.violation(
-                            cast.name + " has nothing after " + sealed + " and nobody sealed it");
+                    throw world.simulation.violation(cast.name + " is not sealed, but has no successors for " + sealed);
                 }
                 return;
             }
             List<SegmentRange> next = new ArrayList<>(view);
             next.remove(sealed);
             for (var successor : successors.successors()) {
-                // A merged segment takes the place of the parts that end later, too.
+                // A merged segment also replaces predecessors that are sealed later.
                 next.removeIf(other -> other.overlaps(successor.segment()));
                 next.add(successor.segment());
             }
-            // The view is only needed where it has changed; what is missing is asked for again.
+            // Update only the changed ranges; if gaps remain, refetch the current segments.
             view = covers(next) ? next : List.of();
         });
     }

@@ -23,7 +23,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/** In the end, reads every segment that exists and holds all of it against what clients know. */
+/** Reads all segments at the end of a run and checks their contents against the client history. */
 final class StreamsAudit extends Actor {
     private final Deque<String> left = new ArrayDeque<>();
     private final SortedMap<String, List<StreamEvents.Found>> found = new TreeMap<>();
@@ -70,7 +70,7 @@ final class StreamsAudit extends Actor {
         }
     }
 
-    /** Whether it belongs to a stream that the controller keeps for itself: its events have another form. */
+    /** Returns whether the segment belongs to an internal controller stream, which uses a different event format. */
     private static boolean isInternal(String segment) {
         return segment.contains("/_");
     }
@@ -94,13 +94,13 @@ final class StreamsAudit extends Actor {
         length = -1;
     }
 
-    /** The events of all segments that exist. */
+    /** Returns the events of all existing segments. */
     @Override
     public String toString() {
         return found.toString();
     }
 
-    /** Segments exist if they are needed, and only then. */
+    /** Verifies that no segment is missing or orphaned. */
     void checkSegments(List<StreamsView> views) {
         SortedSet<String> needed = new TreeSet<>();
         views.forEach(view -> needed.addAll(view.segments()));
@@ -109,11 +109,11 @@ final class StreamsAudit extends Actor {
         SortedSet<String> orphans = new TreeSet<>(found.keySet());
         orphans.removeAll(needed);
         if (!lost.isEmpty() || !orphans.isEmpty()) {
-            throw world.simulation.violation("segments without a use: " + orphans + ", missing segments: " + lost);
+            throw world.simulation.violation("orphaned segments: " + orphans + ", missing segments: " + lost);
         }
     }
 
-    /** Holds the events of a stream against what its clients know. */
+    /** Checks a stream's events against the client history. */
     void checkEvents(StreamLife life, StreamsView.Stream stream) {
         Set<String> present = new HashSet<>();
         Map<Integer, List<Integer>> merged = new HashMap<>();
@@ -122,23 +122,26 @@ final class StreamsAudit extends Actor {
         }
         if (!life.truncates) {
             for (String event : life.acknowledged()) {
-                require(present.contains(event), life, "the acknowledged event " + event + " is lost");
+                require(present.contains(event), life, "acknowledged event " + event + " was lost");
             }
         }
         for (Transaction t : life.transactions.values()) {
             int events = merged.getOrDefault(t.writer, List.of()).size();
             boolean in = Boolean.TRUE.equals(t.in);
             boolean out = Boolean.FALSE.equals(t.in);
-            require(!out || events == 0, life, "transaction " + t.id + " is out, but there are " + events + " of it");
+            require(!out || events == 0, life, "aborted transaction " + t.id + " has " + events + " visible events");
             boolean whole = events == t.keys.size();
             boolean cut = life.truncates && events < t.keys.size();
-            require(!in || whole || cut, life, "of transaction " + t.id + " there are " + events + " of " + t.keys);
-            require(in || events == 0 || whole || cut, life, "transaction " + t.id + " is partly in");
+            require(
+                    !in || whole || cut,
+                    life,
+                    "committed transaction " + t.id + " has " + events + " visible events for keys " + t.keys);
+            require(in || events == 0 || whole || cut, life, "transaction " + t.id + " is partially committed");
         }
         stream.present().keySet().forEach(id -> checkOrder(life, world.nameOf(life.name, id)));
     }
 
-    /** Events of one writer for one key follow each other, over all segments that served the key. */
+    /** Verifies per-writer event order for one key, across all segments that covered the key. */
     private void checkKey(
             StreamLife life,
             StreamsView.Stream stream,
@@ -153,11 +156,14 @@ final class StreamsAudit extends Actor {
                     continue;
                 }
                 Long before = last.put(event.writer(), event.number());
-                require(before == null || before < event.number(), life, event + " follows number " + before);
+                require(
+                        before == null || before < event.number(),
+                        life,
+                        event + " is out of order after event number " + before);
                 require(
                         present.add(StreamLife.event(event.writer(), key, event.number())),
                         life,
-                        event + " is there twice");
+                        event + " is duplicated");
                 if (life.transactions.containsKey(event.writer())) {
                     merged.computeIfAbsent(event.writer(), w -> new ArrayList<>())
                             .add(key);
@@ -166,7 +172,7 @@ final class StreamsAudit extends Actor {
         }
     }
 
-    /** In a segment transactions stand one after the other, those of an epoch in the order of their commits. */
+    /** Verifies that transactions are contiguous within a segment, and in commit order within an epoch. */
     private void checkOrder(StreamLife life, String segment) {
         Map<Long, Long> newestSent = new HashMap<>();
         Set<UUID> passed = new HashSet<>();
@@ -176,10 +182,10 @@ final class StreamsAudit extends Actor {
             if (t == null) {
                 current = null;
             } else if (!t.id.equals(current)) {
-                require(passed.add(t.id), life, "transaction " + t.id + " is torn apart in " + segment);
+                require(passed.add(t.id), life, "transaction " + t.id + " is not contiguous in " + segment);
                 long epoch = t.id.getMostSignificantBits();
                 long newest = newestSent.merge(epoch, t.commitSent, Math::max);
-                require(t.commitTold >= newest, life, "transaction " + t.id + " comes too late in " + segment);
+                require(t.commitTold >= newest, life, "transaction " + t.id + " is out of commit order in " + segment);
                 current = t.id;
             }
         }
@@ -187,7 +193,7 @@ final class StreamsAudit extends Actor {
 
     private void require(boolean condition, StreamLife life, String what) {
         if (!condition) {
-            throw world.simulation.violation("in " + life.name + " " + what);
+            throw world.simulation.violation("stream " + life.name + ": " + what);
         }
     }
 }

@@ -30,8 +30,8 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * What clients were told by {@code streams} partitions. Every reply is held against what was told before its command was
- * sent: whoever is told something knows it for good, whichever owner answers the next time.
+ * Records the replies from {@code streams} partitions. Each reply must be consistent with all replies released before
+ * its command was sent, regardless of which owner produced it.
  */
 final class StreamsHistory {
     private static final long NEVER = Long.MAX_VALUE;
@@ -39,13 +39,13 @@ final class StreamsHistory {
     private final Simulation simulation;
     private final Map<StreamName, Facts> streams = new HashMap<>();
 
-    /** Replies that were looked at. */
+    /** Number of replies checked. */
     long answers;
 
-    /** Checkpoints that were repeated with other transactions. */
+    /** Number of checkpoints retried with different transactions. */
     long repeated;
 
-    /** Times that writers have noted. */
+    /** Number of timestamps reported by writers. */
     long notes;
 
     /** See {@link StreamsView.Signs}. */
@@ -64,7 +64,7 @@ final class StreamsHistory {
         decisions += signs.decisions();
     }
 
-    /** Notes what a command asks for, as it is sent: from here on its effect may be seen. */
+    /** Records a command when it is sent, after which its effect may be observed. */
     Facts asked(StreamCommand command) {
         if (command instanceof StreamCommand.DeleteScopeRecursive delete) {
             streams.forEach((name, facts) -> {
@@ -96,7 +96,7 @@ final class StreamsHistory {
         return streams.computeIfAbsent(stream, name -> new Facts(name.toString()));
     }
 
-    /** A new stream of this name is about to be created; the former one is gone. */
+    /** Resets the history before a stream is created or recreated under this name. */
     void begin(StreamName stream) {
         streams.put(stream, new Facts(stream.toString()));
     }
@@ -109,7 +109,7 @@ final class StreamsHistory {
         long ended = NEVER;
     }
 
-    /** What is known of one stream, from its creation to its deletion; times are those of the first telling. */
+    /** The observed state of one stream incarnation. Each timestamp marks the first observation. */
     final class Facts {
         private final String name;
         private boolean sealAsked;
@@ -119,7 +119,7 @@ final class StreamsHistory {
         private long epochTold = NEVER;
         private int epoch;
 
-        /** Where the stream was to be truncated, and which of these places it has been shown to begin at. */
+        /** The requested truncation cuts. {@code head} is the index of the cut last observed as the stream's head. */
         private final List<StreamCut> cuts = new ArrayList<>();
 
         private int head = -1;
@@ -135,7 +135,7 @@ final class StreamsHistory {
             return transactions.computeIfAbsent(id, i -> new TransactionFacts());
         }
 
-        /** Judges a reply at the moment it leaves the partition. */
+        /** Verifies a reply as it leaves the partition. */
         void told(StreamCommand command, StreamReply reply, long sent) {
             answers++;
             if (name.isEmpty() || deleteAsked) {
@@ -144,7 +144,7 @@ final class StreamsHistory {
             if (isOfFormerLife(command, reply)) {
                 return;
             } else if (isMissing(reply)) {
-                require(created >= sent, command, reply, "it had been created");
+                require(created >= sent, command, reply, "stream was already created");
             } else if (reply instanceof CreateStreamStatus) {
                 created = Math.min(created, now());
             } else if (reply == UpdateStreamStatus.STREAM_SEALED) {
@@ -167,7 +167,7 @@ final class StreamsHistory {
         }
 
         private void sealed(StreamCommand command, StreamReply reply) {
-            require(sealAsked, command, reply, "nobody asked to seal it");
+            require(sealAsked, command, reply, "no seal was requested");
             sealed = Math.min(sealed, now());
         }
 
@@ -176,13 +176,13 @@ final class StreamsHistory {
                 sealed(command, reply);
                 return;
             }
-            require(sealed >= sent, command, reply, "it had been sealed");
+            require(sealed >= sent, command, reply, "stream was already sealed");
             tile(command, reply.segments());
             int newest = reply.segments().stream()
                     .mapToInt(s -> SegmentName.epochOf(s.id()))
                     .max()
                     .orElse(0);
-            require(newest >= epoch || epochTold >= sent, command, reply, "it had come to epoch " + epoch);
+            require(newest >= epoch || epochTold >= sent, command, reply, "stream had already reached epoch " + epoch);
             if (newest > epoch) {
                 epoch = newest;
                 epochTold = now();
@@ -190,7 +190,11 @@ final class StreamsHistory {
         }
 
         private void head(StreamCommand command, StreamReply reply, int place, long sent) {
-            require(place >= head || headTold >= sent, command, reply, "it had begun at " + cuts);
+            require(
+                    place >= head || headTold >= sent,
+                    command,
+                    reply,
+                    "stream head moved backwards; truncation cuts: " + cuts);
             if (place > head) {
                 head = place;
                 headTold = now();
@@ -202,20 +206,23 @@ final class StreamsHistory {
             List<SegmentRange> sorted = new ArrayList<>(segments);
             sorted.sort(Comparator.comparingDouble(SegmentRange::low));
             for (SegmentRange segment : sorted) {
-                require(segment.low() == covered, command, new Segments(segments), "ranges must join");
+                require(segment.low() == covered, command, new Segments(segments), "key ranges must be contiguous");
                 covered = segment.high();
             }
             require(covered == 1, command, new Segments(segments), "all keys must be covered");
         }
 
-        /** Once a segment has successors it has them for ever; without any the stream is sealed, or it is not. */
+        /**
+         * Verifies that a segment's successors never change once known. An empty list does not imply that the stream is
+         * sealed.
+         */
         private void successors(StreamCommand.GetSuccessors command, Successors reply) {
             List<SegmentRange> found = reply.successors().stream()
                     .map(StreamReply.Successor::segment)
                     .toList();
             List<SegmentRange> before = successors.get(command.segmentId());
             if (before != null) {
-                require(before.equals(found), command, reply, "they were " + before);
+                require(before.equals(found), command, reply, "successors were previously " + before);
             } else if (!found.isEmpty()) {
                 successors.put(command.segmentId(), found);
             }
@@ -230,7 +237,7 @@ final class StreamsHistory {
                 if (reply == TransactionStatus.SUCCESS) {
                     committing(t, command, reply);
                 } else {
-                    require(t.committing >= sent, command, reply, "the commit had been accepted");
+                    require(t.committing >= sent, command, reply, "commit was already accepted");
                 }
             } else if (command instanceof StreamCommand.CommitTransactions c
                     && reply.equals(new TransactionsCommitted(true))) {
@@ -242,7 +249,7 @@ final class StreamsHistory {
                 if (reply == TransactionStatus.SUCCESS) {
                     aborting(t, command, reply);
                 } else {
-                    require(t.aborting >= sent, command, reply, "the abort had been accepted");
+                    require(t.aborting >= sent, command, reply, "abort was already accepted");
                 }
             } else if (command instanceof StreamCommand.GetTransactionState c) {
                 state(transaction(c.transaction()), command, (TransactionState) reply, sent);
@@ -251,17 +258,17 @@ final class StreamsHistory {
 
         private void state(TransactionFacts t, StreamCommand command, TransactionState state, long sent) {
             if (t.opened == NEVER && !t.commitAsked) {
-                // Of a former stream of this name.
+                // The transaction belongs to a previous incarnation of the stream.
                 return;
             }
             switch (state) {
-                case UNKNOWN -> require(t.opened >= sent, command, state, "it had been opened");
+                case UNKNOWN -> require(t.opened >= sent, command, state, "transaction was already opened");
                 case OPEN -> {
                     boolean decided = t.committing < sent || t.aborting < sent;
-                    require(!decided, command, state, "its end had been decided");
+                    require(!decided, command, state, "transaction outcome was already decided");
                 }
                 case COMMITTING -> {
-                    require(t.ended >= sent, command, state, "it had ended");
+                    require(t.ended >= sent, command, state, "transaction had already completed");
                     committing(t, command, state);
                 }
                 case COMMITTED -> {
@@ -269,7 +276,7 @@ final class StreamsHistory {
                     t.ended = Math.min(t.ended, now());
                 }
                 case ABORTING -> {
-                    require(t.ended >= sent, command, state, "it had ended");
+                    require(t.ended >= sent, command, state, "transaction had already completed");
                     aborting(t, command, state);
                 }
                 case ABORTED -> {
@@ -280,12 +287,12 @@ final class StreamsHistory {
         }
 
         private void committing(TransactionFacts t, StreamCommand command, StreamReply reply) {
-            require(t.commitAsked && t.aborting == NEVER, command, reply, "it was to be aborted");
+            require(t.commitAsked && t.aborting == NEVER, command, reply, "transaction was expected to abort");
             t.committing = Math.min(t.committing, now());
         }
 
         private void aborting(TransactionFacts t, StreamCommand command, StreamReply reply) {
-            require(t.committing == NEVER, command, reply, "it was to be committed");
+            require(t.committing == NEVER, command, reply, "transaction was expected to commit");
             t.aborting = Math.min(t.aborting, now());
         }
 
@@ -295,12 +302,12 @@ final class StreamsHistory {
 
         private void require(boolean condition, StreamCommand command, StreamReply reply, String why) {
             if (!condition) {
-                throw simulation.violation("stream " + name + " answers " + command + " with " + reply + "; " + why);
+                throw simulation.violation("stream " + name + " replied to " + command + " with " + reply + "; " + why);
             }
         }
     }
 
-    /** A writer may ask for the successors of a segment of the former stream of that name. */
+    /** A writer may request the successors of a segment from a previous incarnation of the stream. */
     private static boolean isOfFormerLife(StreamCommand command, StreamReply reply) {
         return command instanceof StreamCommand.GetSuccessors
                 && reply instanceof Failed failed

@@ -34,17 +34,17 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Breaks one thing at a time, on purpose, and expects the simulation to notice. */
+/** Injects one bug at a time and expects the simulation to detect it. */
 @Tag("long")
 class StreamsMutantsTest {
     private static final int SEEDS = 150;
 
-    /** The type of the rows that keep the numbers under which owners have committed. */
+    /** The row type that stores the commit numbers of prepared-transaction owners. */
     private static final int NUMBERS_ROW = 24;
 
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
 
-    /** A run that is cut short by a violation drops its buffers. */
+    /** A run aborted by a violation does not release its buffers. */
     @BeforeEach
     void leaksDoNotMatter() {
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
@@ -116,7 +116,7 @@ class StreamsMutantsTest {
         });
     }
 
-    /** A checkpoint that a job repeats is committed twice. */
+    /** This mutant commits a checkpoint twice when a job retries it. */
     @Test
     void numbersOfCommitsThatAreForgottenAreNoticed() {
         assertNoticed(() -> new Mutation() {
@@ -190,7 +190,7 @@ class StreamsMutantsTest {
                 c -> SegmentReply.Ok.INSTANCE));
     }
 
-    /** The old segments of a scale are sealed as soon as the first of the new ones is made. */
+    /** This mutant seals the old segments as soon as the first successor is created. */
     @Test
     void sealingBeforeSuccessorsAreKnownIsNoticed() {
         assertNoticed(() -> new Mutation() {
@@ -318,7 +318,7 @@ class StreamsMutantsTest {
         };
     }
 
-    /** Answers some calls without executing them. */
+    /** Returns a mutation that replies to matching calls without executing them. */
     private static Mutation answering(Predicate<SegmentCommand> which, Function<SegmentCommand, SegmentReply> answer) {
         return new Mutation() {
             @Override
@@ -334,7 +334,7 @@ class StreamsMutantsTest {
         };
     }
 
-    /** Executes other commands than those that were called. */
+    /** Returns a mutation that rewrites commands before they are executed. */
     private static Mutation changing(Function<SegmentCommand, SegmentCommand> change) {
         return new Mutation() {
             @Override
@@ -367,7 +367,7 @@ class StreamsMutantsTest {
         public void lost(String reason) {}
     }
 
-    /** Lets every reply go at once. */
+    /** Sends replies without waiting for a commit. */
     private static final class HastyTurn extends ForwardingTurn<StreamCommand, StreamReply> {
         HastyTurn(Turn<StreamCommand, StreamReply> turn) {
             super(turn);

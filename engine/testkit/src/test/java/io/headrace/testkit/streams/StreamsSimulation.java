@@ -16,7 +16,7 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** A whole run: streams and their clients, chaos, healing, verdict. */
+/** Runs stream clients under fault injection, then lets the cluster recover and verifies the result. */
 final class StreamsSimulation {
     private static final long MAX_STEPS = 500_000;
     private static final long SETTLE_MICROS = 5_000_000;
@@ -60,7 +60,7 @@ final class StreamsSimulation {
         }
     }
 
-    /** The name of a scope that a partition has. */
+    /** Returns a scope name that maps to the given partition. */
     private String scope(int partition) {
         for (int i = 0; ; i++) {
             String name = "scope" + i;
@@ -115,18 +115,18 @@ final class StreamsSimulation {
         actors.forEach(Actor::start);
         long end = simulation.micros() + 1_000_000 + random.nextInt(10_000_000);
         simulation.after(end - simulation.micros(), () -> {});
-        until(() -> simulation.micros() >= end, "the end of the chaos");
+        until(() -> simulation.micros() >= end, "fault injection phase ends");
         List<? extends SimulatedPartition<?, ?>.Owner> last = heal();
         world.finish();
         StreamsAudit audit = new StreamsAudit(world);
-        until(() -> serves(last) && actors.stream().allMatch(Actor::isDone), "clients come to an end");
-        until(() -> serves(last) && !isBusy(), "work comes to an end");
+        until(() -> serves(last) && actors.stream().allMatch(Actor::isDone), "clients finish");
+        until(() -> serves(last) && !isBusy(), "workflows complete");
         world.partitions().forEach(partition -> partition.tickSlowly(200));
         simulation.runFor(LEASES_MICROS);
-        until(() -> serves(last) && !isBusy(), "aborts come to an end");
+        until(() -> serves(last) && !isBusy(), "aborts complete");
         world.partitions().forEach(partition -> partition.tickSlowly(1));
         audit.begin();
-        until(() -> serves(last) && audit.isComplete(), "the audit");
+        until(() -> serves(last) && audit.isComplete(), "audit completes");
         judge(audit);
         world.partitions().forEach(SimulatedPartition::crashAll);
         simulation.runUntilIdle(MAX_STEPS);
@@ -151,13 +151,13 @@ final class StreamsSimulation {
         world.network.faults(Network.Faults.swarm(random));
     }
 
-    /** Ends all faults and gives each partition an owner that must not be lost again. */
+    /** Stops all faults and starts a final owner for each partition. These owners must not fail. */
     private List<? extends SimulatedPartition<?, ?>.Owner> heal() {
         misfortunes.forEach(Misfortune::end);
         world.logs.faults(Faults.NONE);
         world.checkpoints.faults(Faults.NONE);
         world.network.faults(Network.Faults.NONE);
-        // Takeovers that are under way come to an end, and none can disturb the last ones.
+        // Let in-progress failovers finish so that they cannot fence the final owners.
         world.partitions().forEach(partition -> partition.tickSlowly(20));
         simulation.runFor(SETTLE_MICROS);
         world.partitions().forEach(partition -> partition.tickSlowly(1));
@@ -171,7 +171,7 @@ final class StreamsSimulation {
         boolean all = true;
         for (SimulatedPartition<?, ?>.Owner owner : last) {
             if (owner.isGone()) {
-                throw simulation.violation(owner + " was lost without a fault: " + owner.cause());
+                throw simulation.violation(owner + " failed without an injected fault: " + owner.cause());
             }
             all &= owner.isServing();
         }
@@ -181,7 +181,10 @@ final class StreamsSimulation {
     private long busyCheckedAt = -1;
     private boolean busy = true;
 
-    /** Whether anything is left to be done; looked at once in a while only, for it replays a log. */
+    /**
+     * Returns whether any workflow is unfinished. The result is cached briefly because computing it requires a log
+     * replay.
+     */
     private boolean isBusy() {
         long now = simulation.micros() / 500_000;
         if (now != busyCheckedAt) {
@@ -195,7 +198,7 @@ final class StreamsSimulation {
         return views(world);
     }
 
-    /** What the logs of the {@code streams} partitions say. */
+    /** Returns the state of each {@code streams} partition, obtained by replaying its log. */
     static List<StreamsView> views(StreamsWorld world) {
         List<StreamsView> views = new ArrayList<>();
         for (var partition : world.streams) {
@@ -210,12 +213,13 @@ final class StreamsSimulation {
         List<StreamsView> views = views();
         for (StreamsView view : views) {
             if (!view.unfinished().isEmpty()) {
-                throw simulation.violation("not finished: " + view.unfinished());
+                throw simulation.violation("unfinished workflows: " + view.unfinished());
             }
             world.told.add(view.signs());
             view.streams().forEach(stream -> {
                 if (!stream.transactions().isEmpty()) {
-                    throw simulation.violation(stream.name() + " still has " + stream.transactions());
+                    throw simulation.violation(
+                            stream.name() + " has unfinished transactions: " + stream.transactions());
                 }
             });
         }
@@ -225,7 +229,8 @@ final class StreamsSimulation {
             StreamLife life = cast.life;
             StreamsView.Stream stream = find(views, cast.name);
             if (life == null || life.deleted != (stream == null)) {
-                throw simulation.violation(cast.name + " should " + (stream == null ? "" : "not ") + "be there");
+                throw simulation.violation(
+                        "stream " + cast.name + " should " + (stream == null ? "" : "not ") + "exist");
             }
             if (stream != null) {
                 audit.checkEvents(life, stream);

@@ -25,12 +25,12 @@ class StreamsSimulationTest {
             totals[8] += run.world.told.repeated;
         });
         assertThat(totals)
-                .as("answers, appends, bytes read, merges, notes, streams with watermarks and retention, decisions,"
-                        + " repeated checkpoints")
+                .as("replies, appends, bytes read, merges, writer timestamps, streams with watermarks and"
+                        + " retention, decisions, repeated checkpoints")
                 .doesNotContain(0);
     }
 
-    /** Also after other runs: nothing may depend on what the process has done before. */
+    /** Uses several seeds to verify that a run does not depend on earlier runs in the same process. */
     @Test
     void theSameSeedGivesTheSameRun() {
         Seeds.counting(() -> {

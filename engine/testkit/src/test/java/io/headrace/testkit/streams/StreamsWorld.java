@@ -34,9 +34,9 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster of {@code streams} and {@code segments} partitions, and the ways to them. */
+/** A simulated cluster of {@code streams} and {@code segments} partitions, including request routing. */
 final class StreamsWorld {
-    /** Times that callers wait are short here, so that they are reached. */
+    /** Timeouts are kept short so that they actually expire during a run. */
     private static final long WAIT_MILLIS = 5_000;
 
     private static final long CALL_MILLIS = 1_000;
@@ -44,10 +44,10 @@ final class StreamsWorld {
     private static final long RETENTION_MILLIS = 700;
     private static final long WATERMARK_MILLIS = 300;
 
-    /** A minute of automatic scaling is a tenth of a second. */
+    /** Speeds up auto-scaling so that one minute takes 100 ms. */
     private static final int PACE = LoadOptions.MAX_PACE;
 
-    /** Probability that a message reaches a former owner, if there is one. */
+    /** Probability that a message is routed to a previous owner, if there is one. */
     private static final double STALE = 0.1;
 
     final Simulation simulation;
@@ -57,13 +57,13 @@ final class StreamsWorld {
     final List<SimulatedPartition<StreamCommand, StreamReply>> streams = new ArrayList<>();
     final List<SimulatedPartition<SegmentCommand, SegmentReply>> segments = new ArrayList<>();
 
-    /** Between partitions. */
+    /** The network between partitions. */
     final Network network;
 
     final SegmentsHistory history;
     final StreamsHistory told;
     private final Mutation mutation;
-    /** Sometimes so few that work which keeps other work from its place stands still. */
+    /** The workflow concurrency limit. Sometimes 1, to expose workflows that stall by blocking others. */
     private final int maxRuns;
 
     private long connections;
@@ -132,12 +132,12 @@ final class StreamsWorld {
         return WatchedRows.over(mutation.streams(machine), simulation::violation);
     }
 
-    /** Whether each owner from now on has room for all; else some refuse whatever makes the state larger. */
+    /** Sets whether all new owners have ample capacity. If false, some reject commands that would grow the state. */
     void setRoom(boolean forAll) {
         room = forAll;
     }
 
-    /** Clients end what they are at and begin nothing new. */
+    /** Signals clients to complete their current work and stop. */
     void finish() {
         finishing = true;
     }
@@ -154,7 +154,7 @@ final class StreamsWorld {
         return segments.get(Slots.of(segment) * segments.size() / Slots.COUNT);
     }
 
-    /** An owner that takes commands, mostly the newest; null if there is none. */
+    /** Returns a serving owner, usually the newest, or null if there is none. */
     <C, R> SimulatedPartition<C, R>.@Nullable Owner ownerOf(SimulatedPartition<C, R> partition) {
         SimulatedPartition<C, R>.Owner newest = null;
         for (int i = partition.owners().size() - 1; i >= 0; i--) {
@@ -174,7 +174,7 @@ final class StreamsWorld {
         return SegmentName.of(stream.scope(), stream.stream(), segmentId).qualified();
     }
 
-    /** A number for a writer that no other one has. */
+    /** Returns a unique writer number. */
     int nextWriter() {
         return ++writers;
     }
@@ -183,7 +183,7 @@ final class StreamsWorld {
         return ++connections;
     }
 
-    /** What a workflow says to a segment. */
+    /** Routes a workflow's call to a segment. */
     private void callSegment(SegmentCommand call, ReplyTo<SegmentReply> replyTo) {
         SegmentCommand command = call instanceof SegmentCommand.Called called ? called.command() : call;
         history.asked(command);
@@ -211,7 +211,7 @@ final class StreamsWorld {
         });
     }
 
-    /** The owner of a segment reports its load to that of its stream. */
+    /** Routes a segment's load report to the owner of its stream. */
     private void report(String segment, Load load) {
         ReportLoad.of(segment, load)
                 .ifPresent(report -> network.send(() -> {
@@ -222,7 +222,7 @@ final class StreamsWorld {
                 }));
     }
 
-    /** What a workflow says to a {@code streams} partition. */
+    /** Routes a workflow's call to a {@code streams} partition. */
     private void callStream(StreamCommand command, ReplyTo<StreamReply> replyTo) {
         network.send(() -> {
             var owner = ownerOf(streamsOf(command.scope()));
@@ -244,12 +244,12 @@ final class StreamsWorld {
         });
     }
 
-    /** A client's command, repeated until it is answered for good. */
+    /** Sends a client command and retries until a final reply arrives. */
     void ask(StreamCommand command, Consumer<StreamReply> onReply) {
         new Request(this, command, onReply).attempt();
     }
 
-    /** Every partition, to be treated alike. */
+    /** Returns all partitions of both types. */
     List<SimulatedPartition<?, ?>> partitions() {
         List<SimulatedPartition<?, ?>> all = new ArrayList<>(streams);
         all.addAll(segments);

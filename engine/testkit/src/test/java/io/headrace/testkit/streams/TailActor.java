@@ -15,7 +15,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out, again and again, where a stream ends, and does something with that: each such cut is after the one before. */
+/** Repeatedly determines a stream's tail cut and passes it to the subclass. Successive cuts never move backwards. */
 abstract class TailActor extends Actor {
     final StreamCast cast;
     private @Nullable StreamLife life;
@@ -71,7 +71,7 @@ abstract class TailActor extends Actor {
                 line -> new SegmentCommand.GetInfo(segment),
                 reply -> {
                     if (reply instanceof SegmentReply.Info info) {
-                        // A former owner may know of less than was said before.
+                        // A stale owner may report a shorter length than previously observed.
                         tail.put(id, longest.merge(id, info.length(), Math::max));
                         left.removeFirst();
                     } else {
@@ -81,7 +81,7 @@ abstract class TailActor extends Actor {
                 () -> {});
     }
 
-    /** Does at most one command with a cut at which the stream ended a moment ago. */
+    /** Handles a recent tail cut, sending at most one command. */
     abstract void found(StreamLife now, StreamCut end);
 
     final void expect(boolean condition, String what) {

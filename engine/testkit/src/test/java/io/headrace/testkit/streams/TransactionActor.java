@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Opens one transaction after the other and writes into it. What becomes of them is up to others. */
+/** Opens transactions one at a time and writes to them. Subclasses decide how each transaction ends. */
 abstract class TransactionActor extends Actor {
     static final long MIN_LEASE_MILLIS = 10_000;
     private static final int MAX_EVENTS = 6;
@@ -35,13 +35,13 @@ abstract class TransactionActor extends Actor {
         this.cast = cast;
     }
 
-    /** There is an open transaction to write into. */
+    /** Called when a transaction has been opened. */
     abstract void isOpened();
 
-    /** All events are in the transaction. */
+    /** Called when all events have been written to the transaction. */
     abstract void allWritten();
 
-    /** The transaction was aborted while it was written. */
+    /** Called when the transaction was aborted during writing. */
     abstract void isAborted();
 
     final void open(StreamLife open) {
@@ -72,7 +72,7 @@ abstract class TransactionActor extends Actor {
         String segment = SegmentName.transactionSegment(world.nameOf(cast.name, segmentFor(key)), t.id);
         UUID writer = new UUID(2, t.writer);
         long sent = sentTo.getOrDefault(segment, 0L);
-        // Set up anew for each event: that tells how many are there.
+        // Repeat the setup for each event, because its reply contains the last stored event number.
         long[] connection = new long[1];
         send(
                 segment,
@@ -84,7 +84,7 @@ abstract class TransactionActor extends Actor {
                     if (!(reply instanceof SegmentReply.AppendReady ready)) {
                         refused(t);
                     } else if (ready.lastEventNumber() > sent) {
-                        // The answer to the last append was lost.
+                        // The reply to the last append was lost.
                         written(t, key, segment);
                     } else {
                         append(t, key, segment, writer, connection[0]);
@@ -130,7 +130,7 @@ abstract class TransactionActor extends Actor {
         }
     }
 
-    /** The segments are gone: the transaction must have been aborted, by its lease or by the seal of the stream. */
+    /** Handles missing transaction segments, which imply an abort due to lease expiry or a stream seal. */
     private void refused(StreamLife.Transaction t) {
         t.in = false;
         isAborted();

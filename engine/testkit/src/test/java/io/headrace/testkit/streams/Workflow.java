@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.testkit.streams;
 
-/** The workflows that take several steps; {@link WorkflowScript} says what each needs and does. */
+/** The multi-step workflows under test. {@link WorkflowScript} sets up and runs each one. */
 enum Workflow {
     CREATE,
     UPDATE,

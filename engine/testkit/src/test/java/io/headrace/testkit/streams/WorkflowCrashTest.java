@@ -15,13 +15,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Every workflow with an owner that crashes after the first frame that it causes, after the second, and so on to the
- * last. What is there in the end must be what is there without a crash.
+ * Runs every workflow with an owner crash after each of its frames in turn. The final state must match that of a run
+ * without a crash.
  */
 @Tag("long")
 class WorkflowCrashTest {
 
-    /** Before the owner hears that its frame is stored; when it has heard; when those have heard whom it told. */
+    /**
+     * Crash delays in microseconds: before the owner receives the acknowledgement, after it does, and after its outputs
+     * are delivered.
+     */
     private static final long[] DELAYS = {0, 500, 1_500};
 
     @ParameterizedTest
@@ -31,7 +34,7 @@ class WorkflowCrashTest {
                 () -> assertThat(sweep(workflow, Victim.STREAMS)).as("frames").isPositive());
     }
 
-    /** An update of a reader group touches no segment. */
+    /** Reader group updates are excluded because they do not involve segments. */
     @ParameterizedTest
     @EnumSource(value = Workflow.class, mode = EnumSource.Mode.EXCLUDE, names = "UPDATE_GROUP")
     void crashOfSegmentsAfterAnyFrame(Workflow workflow) {
@@ -39,7 +42,7 @@ class WorkflowCrashTest {
                 () -> assertThat(sweep(workflow, Victim.SEGMENTS)).as("frames").isPositive());
     }
 
-    /** Returns after how many frames there was a crash. */
+    /** Returns the number of frames after which a crash was injected. */
     private static int sweep(Workflow workflow, Victim victim) {
         List<Object> expected = outcome(workflow, null, 0, 0);
         for (int frame = 1; ; frame++) {
@@ -55,7 +58,7 @@ class WorkflowCrashTest {
         }
     }
 
-    /** What can be seen in the end; empty if there were not so many frames. */
+    /** Returns the observable final state, or an empty list if the crash frame was never reached. */
     private static List<Object> outcome(Workflow workflow, @Nullable Victim victim, int frame, long delay) {
         CalmWorld world = new CalmWorld();
         WorkflowScript script = new WorkflowScript(world);

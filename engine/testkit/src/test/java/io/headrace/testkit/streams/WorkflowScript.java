@@ -18,9 +18,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
-/** What must be there before a workflow, and what sets it off and waits for its end. */
+/** Sets up a workflow's preconditions, starts the workflow and waits for it to complete. */
 final class WorkflowScript {
-    /** Two streams in scopes of different partitions. */
+    /** Two streams whose scopes belong to different partitions. */
     static final StreamName STREAM = new StreamName("scope0", "stream");
 
     static final StreamName OTHER = new StreamName("scope2", "other");
@@ -30,10 +30,10 @@ final class WorkflowScript {
 
     private final CalmWorld world;
 
-    /** The transaction that the workflow is about, if there is one. */
+    /** The transaction that the workflow operates on, if any. */
     UUID transaction = new UUID(0, 0);
 
-    /** One that is committed together with it. */
+    /** A second transaction, committed together with the first. */
     private UUID other = new UUID(0, 0);
 
     WorkflowScript(CalmWorld world) {
@@ -139,7 +139,7 @@ final class WorkflowScript {
         return new StreamCommand.CreateStream(name, StreamConfiguration.of(ScalingPolicy.fixed(segments)));
     }
 
-    /** Creates the stream, with an event for each key. */
+    /** Creates the stream and writes one event per key. */
     private void create(int segments) {
         world.ask(creation(STREAM, segments));
         world.write(STREAM);
@@ -165,14 +165,14 @@ final class WorkflowScript {
                 STREAM.scope(), "group", ReaderGroupConfiguration.over(GROUP, 2, STREAM, OTHER)));
     }
 
-    /** Of two segments splits the lower, then replaces parts of both. */
+    /** Splits the lower of two segments, then rescales a range that spans parts of both. */
     private void scale() {
         split(0.5);
         scale(Set.of(id(3, 1), id(1, 0)), new SegmentRange(-1, 0.25, 0.7), new SegmentRange(-1, 0.7, 1));
         awaitEpoch(2);
     }
 
-    /** Splits segment 0, which ends at some key. */
+    /** Splits segment 0, whose key range ends at {@code end}. */
     private void split(double end) {
         scale(Set.of(id(0, 0)), new SegmentRange(-1, 0, end / 2), new SegmentRange(-1, end / 2, end));
         awaitEpoch(1);

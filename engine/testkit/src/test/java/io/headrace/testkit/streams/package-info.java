@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Simulation of {@code streams} partitions together with the {@code segments} partitions that they call: clients that
- * create, scale, write, read, commit and delete, a network that loses, doubles and reorders, owners that die at any step.
- * Everything runs on the one thread that drives the {@link io.headrace.testkit.sim.Simulation}.
+ * Simulation of {@code streams} partitions and the {@code segments} partitions they call. Clients create, scale, write,
+ * read, commit and delete, while the network drops, duplicates and reorders messages and owners crash at any step. All
+ * code runs on the thread that drives the {@link io.headrace.testkit.sim.Simulation}.
  */
 @NullMarked
 package io.headrace.testkit.streams;
