@@ -39,7 +39,7 @@
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
     </dependency>
-    <!-- Where a bookie listens, as it tells ZooKeeper. -->
+    <!-- For reading the address that a bookie registers in ZooKeeper. -->
     <dependency>
       <groupId>org.apache.bookkeeper</groupId>
       <artifactId>bookkeeper-proto</artifactId>

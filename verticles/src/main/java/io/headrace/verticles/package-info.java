@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The I/O around the engine: opens sockets, talks to other processes and runs partitions on event loops. State machines
- * live in the engine; nothing here decides what a command means.
+ * The I/O layer around the engine: opens sockets, communicates with other processes and runs partitions on event loops.
+ * Command semantics are defined by the state machines in the engine, not in this module.
  */
 @NullMarked
 package io.headrace.verticles;

@@ -10,9 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** What the faces of a server ask: who somebody is, and what a token allows. */
+/** Authenticates clients, and issues and verifies delegation tokens for the listeners. */
 public interface Access {
-    /** Who has not said who he is. */
+    /** The principal of an unauthenticated client. Has no permissions. */
     Principal NOBODY = new Principal() {
         @Override
         public String id() {
@@ -25,7 +25,7 @@ public interface Access {
         }
     };
 
-    /** Whoever it is, where everybody may do everything. */
+    /** The principal of every client when security is disabled. Has all permissions. */
     Principal ANYBODY = new Principal() {
         @Override
         public String id() {
@@ -43,14 +43,14 @@ public interface Access {
         }
     };
 
-    /** Everybody may do everything, and nobody is asked who he is. */
+    /** Disables authentication and authorization. */
     Access OPEN = new Access() {
         @Override
         public CompletionStage<Principal> logIn(@Nullable String authorization) {
             return CompletableFuture.completedFuture(ANYBODY);
         }
 
-        /** Clients take the empty one for a sign that there is nothing to ask for. */
+        /** Returns an empty token, which signals to clients that no token is required. */
         @Override
         public String storeToken(Principal by, Map<Resource, Level> levels) {
             return "";
@@ -63,80 +63,79 @@ public interface Access {
     };
 
     /**
-     * Finds out who somebody is.
+     * Authenticates a client.
      *
-     * @param authorization type and text of his credentials, as in the HTTP header of that name; null if he has none
-     * @return fails with a {@link RefusedException}; may complete on any thread
+     * @param authorization the scheme and credentials, as in the HTTP Authorization header, or null if the client sent
+     *     none
+     * @return the principal, or a failure with {@link RefusedException}; may complete on any thread
      */
     CompletionStage<Principal> logIn(@Nullable String authorization);
 
     /**
-     * The user whom the certificate of a client names. Null if none of the known authorities has signed it, so that it says nothing.
+     * Returns the username in a client certificate, or null if the certificate is not signed by a trusted CA.
      *
-     * @param shown the certificate, then those that lead to its authority; the client has proved that it is his
+     * @param shown the certificate chain, leaf first; the client must have proved possession of the private key
      */
     default @Nullable String userOf(List<X509Certificate> shown) {
         return null;
     }
 
     /**
-     * As the other, over a connection that may say by itself who he is. Credentials count more.
+     * Authenticates a client that may have presented a certificate. Explicit credentials take precedence.
      *
-     * @param certified user whom the client's certificate names; null if there is none
+     * @param certified the username in the client certificate, or null if there is none
      */
     default CompletionStage<Principal> logIn(@Nullable String authorization, @Nullable String certified) {
         return logIn(authorization);
     }
 
     /**
-     * Issues a token for segment stores.
+     * Issues a delegation token for segment stores.
      *
-     * @param by who gets it
-     * @param levels what it allows, by streams; the levels are his
+     * @param by the principal to issue the token to
+     * @param levels the level to grant on each stream; the principal must hold these levels
      */
     String storeToken(Principal by, Map<Resource, Level> levels);
 
-    /**
-     * Reads a token for segment stores. One that is not of this cluster allows nothing.
-     */
+    /** Parses and verifies a delegation token. A token from another cluster grants no access. */
     StoreToken read(String storeToken);
 
     /**
-     * How much somebody may use of each port now.
+     * Returns the current per-listener quota of a principal.
      *
-     * @param principal as {@link Principal#id} has it
+     * @param principal the ID from {@link Principal#id}
      */
     default Quota quotaOf(String principal) {
         return Quota.UNLIMITED;
     }
 
-    /** The level that somebody needs on a reader group and on its scope, in order to read with the group. */
+    /** Returns the level required on a reader group and its scope to read as a member of the group. */
     default Level readersNeed() {
         return Level.READ;
     }
 
-    /** What each user with an account has been granted, as it stands in the file of accounts. */
+    /** Returns the grants of each user, in accounts file syntax. */
     default SortedMap<String, List<String>> accounts() {
         return new TreeMap<>();
     }
 
-    /** The file of accounts, which {@link #changeAccounts} changes; empty if there is none. */
+    /** Returns the path of the file that {@link #changeAccounts} modifies, or an empty string if there is none. */
     default String accountsFile() {
         return "";
     }
 
     /**
-     * Changes the file of accounts, on another thread. The change counts within two seconds.
+     * Modifies the accounts file on a worker thread. The change takes effect within two seconds.
      *
-     * @return fails with an {@link IllegalArgumentException} if this cannot be done, and with an {@link java.io.IOException} if the
-     *     file cannot be changed
+     * @return a stage that fails with {@link IllegalArgumentException} if the change is invalid, or with
+     *     {@link java.io.IOException} if the file cannot be updated
      */
     default CompletionStage<Void> changeAccounts(AccountFile.Change change) {
-        return CompletableFuture.failedFuture(
-                new IllegalArgumentException("this server has no accounts: it was started without --security on"));
+        return CompletableFuture.failedFuture(new IllegalArgumentException(
+                "accounts are not available because security is disabled; start the server with" + " --security on"));
     }
 
-    /** Where faces note what they have admitted and refused. */
+    /** Returns the audit trail in which listeners record access decisions. */
     default AuditTrail audit() {
         return AuditTrail.NONE;
     }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds out who somebody is by accounts, access tokens and tokens of the cluster's own processes. */
+/** Authenticates clients by account, access token or node token. */
 public final class AccessControl implements Access, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AccessControl.class);
 
@@ -32,10 +32,12 @@ public final class AccessControl implements Access, AutoCloseable {
     static final String USER = "user:";
     private static final String QUOTAS = "quotas";
 
-    /** It does not say whether it was the name or the password. */
+    /** Deliberately does not reveal whether the username or the password was wrong. */
     private static final String FAILED = "Authentication failed";
 
-    /** Somebody with an account. He has what stands there now, unless it has another password than at his login. */
+    /**
+     * A user with an account. Has the account's current permissions, or none if the password has changed since login.
+     */
     private record User(String name, String loginVersion, WatchedFile<Accounts> accounts) implements Principal {
         @Override
         public String id() {
@@ -51,7 +53,7 @@ public final class AccessControl implements Access, AutoCloseable {
         }
     }
 
-    /** Somebody without an account. While he counts, nothing here limits what he may do. */
+    /** A principal without an account. Unrestricted for as long as it is valid. */
     private record Other(String id, BooleanSupplier counts) implements Principal {
         @Override
         public Level levelOf(Resource resource) {
@@ -68,8 +70,8 @@ public final class AccessControl implements Access, AutoCloseable {
     private final WatchedFile<Quotas> quotas;
     private final Passwords passwords;
 
-    /** One thread, so that no change is lost to another one. */
-    private final Workers changes = new Workers("changes of accounts", 1);
+    /** Single-threaded so that concurrent updates cannot overwrite each other. */
+    private final Workers changes = new Workers("account updates", 1);
 
     private final StoreTokens tokens;
     private final @Nullable IdentityProvider provider;
@@ -100,20 +102,20 @@ public final class AccessControl implements Access, AutoCloseable {
     }
 
     /**
-     * Reads the files that it works with.
+     * Creates an instance and loads the security files.
      *
-     * @throws IOException if one cannot be read, or is damaged; the message says which and how
+     * @throws IOException if a file is unreadable or malformed; the message names the file and the problem
      */
     public static AccessControl open(AccessOptions options) throws IOException {
         return open(options, AuditTrail.NONE);
     }
 
-    /** As {@link #open(AccessOptions)}, with an audit trail. */
+    /** Like {@link #open(AccessOptions)}, but records events in the given audit trail. */
     public static AccessControl open(AccessOptions options, AuditTrail audit) throws IOException {
         return new AccessControl(options, audit);
     }
 
-    /** Makes a new key for tokens; the former one counts beside it until the next call. */
+    /** Generates a new token signing key. The previous key remains valid until the next rotation. */
     public static void rotate(Path signingKeys) throws IOException {
         SigningKeys.rotate(signingKeys);
     }
@@ -127,11 +129,11 @@ public final class AccessControl implements Access, AutoCloseable {
     private static Accounts accounts(byte[] file) {
         Accounts accounts =
                 Accounts.parse(new String(file, StandardCharsets.UTF_8).lines().toList());
-        accounts.mistakes().forEach(mistake -> LOG.error("in the file of accounts, {}", mistake));
+        accounts.mistakes().forEach(mistake -> LOG.error("Invalid entry in accounts file, {}", mistake));
         return accounts;
     }
 
-    /** Takes over files that have changed. To be called about once a second, on one thread that may block. */
+    /** Reloads modified files. Call about once a second, from a single thread that may block. */
     public void look() {
         for (WatchedFile<?> file : files) {
             Accounts before = accounts.content();
@@ -190,7 +192,7 @@ public final class AccessControl implements Access, AutoCloseable {
         if (authorization == null) {
             return CompletableFuture.failedFuture(new RefusedException(
                     RefusedException.Reason.CREDENTIALS,
-                    "this server asks for credentials, and the client has sent none"));
+                    "authentication is required, but the client sent no credentials"));
         }
         if (authorization.startsWith(BASIC)) {
             return logInUser(authorization.substring(BASIC.length()));
@@ -218,7 +220,7 @@ public final class AccessControl implements Access, AutoCloseable {
                             own.getPublicKey().getAlgorithm());
             return Certificates.userOf(own);
         } catch (CertificateException e) {
-            LOG.warn("a client has shown a certificate that does not count: {}", e.getMessage());
+            LOG.warn("Ignoring untrusted client certificate: {}", e.getMessage());
             return null;
         }
     }
@@ -233,7 +235,7 @@ public final class AccessControl implements Access, AutoCloseable {
                 : CompletableFuture.completedFuture(user(certified));
     }
 
-    /** Whoever has this name now. */
+    /** Returns a principal bound to the current version of the named account. */
     private User user(String name) {
         Account account = accounts.content().of(name);
         return new User(name, account == null ? "" : account.version(), accounts);
@@ -251,7 +253,7 @@ public final class AccessControl implements Access, AutoCloseable {
             return CompletableFuture.failedFuture(refused());
         }
         String name = text.substring(0, colon);
-        // Before the check: if the password changes meanwhile, he has nothing.
+        // Capture the account version first, so that a password change during the check invalidates this login.
         User user = user(name);
         return passwords
                 .check(name, text.substring(colon + 1))
@@ -270,9 +272,9 @@ public final class AccessControl implements Access, AutoCloseable {
             }
             return CompletableFuture.failedFuture(new RefusedException(
                     RefusedException.Reason.CREDENTIALS,
-                    "the token of a node has expired: compare the clocks of the nodes"));
+                    "node token has expired; check for clock skew between the nodes"));
         } catch (InvalidTokenException e) {
-            LOG.debug("a token of a node was refused: {}", e.getMessage());
+            LOG.debug("Rejected node token: {}", e.getMessage());
         }
         return CompletableFuture.failedFuture(refused());
     }
@@ -281,14 +283,15 @@ public final class AccessControl implements Access, AutoCloseable {
         return new RefusedException(RefusedException.Reason.CREDENTIALS, FAILED);
     }
 
-    /** Credentials for a client inside the cluster, which may do everything; for a minute. */
+    /** Returns unrestricted credentials for a cluster-internal client, valid for one minute. */
     public String nodeCredentials() {
         return NODE + tokens.issueForNode(System.currentTimeMillis());
     }
 
     /**
-     * Whoever has got a token for stores. Stores never see an access token, so what was issued for one counts until the rules change: then
-     * its bearer has to show it to a controller again.
+     * Resolves the bearer of a delegation token. Segment stores never see access tokens, so a delegation token derived
+     * from one is only valid until the claim rules change. The client must then present the access token to a
+     * controller again.
      */
     private Principal bearer(String id, @Nullable String loginVersion) {
         if (id.startsWith(USER)) {

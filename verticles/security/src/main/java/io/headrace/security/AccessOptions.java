@@ -7,15 +7,15 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What access control works with.
+ * Access control configuration.
  *
- * @param accounts users with their passwords and permissions, in Pravega's format; need not exist if there is a provider. The
- *     file {@code quotas} beside it, if there is one, limits how much they use: see {@link Quotas}
- * @param users authorities, in PEM, that sign certificates of users; need not exist
- * @param signingKeys which all nodes of a cluster share; made if there are none
- * @param tokenLife how long a client may use a token at segment stores before it needs another one; more than 5 s
+ * @param accounts the accounts file, in Pravega's format; need not exist if a provider is configured. An optional
+ *     {@code quotas} file in the same directory defines usage limits (see {@link Quotas})
+ * @param users the PEM file with the CAs that sign user certificates; need not exist
+ * @param signingKeys the file with the token signing keys shared by all nodes; created if missing
+ * @param tokenLife the TTL of delegation tokens; must exceed 5 s
  * @param readersNeed see {@link Access#readersNeed}
- * @param provider that issues access tokens
+ * @param provider the identity provider that issues access tokens, if any
  */
 public record AccessOptions(
         Path accounts,
@@ -26,12 +26,12 @@ public record AccessOptions(
         Optional<Provider> provider) {
 
     /**
-     * An OpenID provider.
+     * OpenID provider configuration.
      *
-     * @param issuer as its tokens name it
-     * @param audience as its tokens name this cluster
-     * @param keys where its public keys are, as a JWK set
-     * @param rules file that says which claims grant what: see {@link ClaimRules}
+     * @param issuer the expected issuer claim
+     * @param audience the audience claim that identifies this cluster
+     * @param keys the URL of the provider's JWK set
+     * @param rules the file that maps claims to permissions (see {@link ClaimRules})
      */
     public record Provider(String issuer, String audience, URL keys, Path rules) {}
 }

@@ -5,10 +5,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
 /**
- * Somebody who may log in.
+ * A user account.
  *
- * @param name of the user, without a colon
- * @param version changes with the password, and tells nothing of it to whoever lacks the salt of its hash
+ * @param name the username; must not contain ':'
+ * @param version changes whenever the password does; reveals nothing about the password without the salt
  */
 record Account(String name, PasswordHash password, Grants grants, String version) {
     Account(String name, PasswordHash password, Grants grants) {

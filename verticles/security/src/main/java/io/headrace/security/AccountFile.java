@@ -12,32 +12,29 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/**
- * Changes the accounts in a file, and leaves its comments and all other lines as they are. Servers see the change within two
- * seconds.
- */
+/** Edits an accounts file, preserving comments and unrelated lines. Servers pick up changes within two seconds. */
 public final class AccountFile {
     private static final int RANDOM_BYTES = 18;
 
-    /** As many as Pravega has. */
+    /** Same iteration count as Pravega. */
     private static final int RANDOM_ITERATIONS = 5_000;
 
     private final Path path;
     private final int iterations;
 
     /**
-     * Knows the path only.
+     * Creates an editor without accessing the file.
      *
-     * @param path of a file that need not exist
+     * @param path the accounts file; need not exist
      */
     public AccountFile(Path path) {
         this(path, PasswordHash.ITERATIONS);
     }
 
     /**
-     * As the other, with hashes that cost more or less.
+     * Creates an editor with a custom hashing cost.
      *
-     * @param iterations of the function that makes them; 1 is for tests
+     * @param iterations the PBKDF2 iteration count; use 1 only in tests
      */
     public AccountFile(Path path, int iterations) {
         this.path = path;
@@ -45,55 +42,55 @@ public final class AccountFile {
     }
 
     /**
-     * A user in the file.
+     * A user entry.
      *
-     * @param grants what he may do
+     * @param grants the user's permissions
      */
     public record User(String name, Grants grants) {}
 
-    /** Something that is done to the accounts. */
+    /** A modification of the accounts file. */
     @FunctionalInterface
     public interface Change {
         /**
-         * Does it.
+         * Applies the change.
          *
-         * @throws IllegalArgumentException if it cannot be done; the message says why
+         * @throws IllegalArgumentException if the change is invalid
          */
         void in(AccountFile accounts) throws IOException;
     }
 
-    /** One that nobody guesses. */
+    /** Generates a cryptographically random password. */
     public static String randomPassword() {
         byte[] random = new byte[RANDOM_BYTES];
         new SecureRandom().nextBytes(random);
         return Base64.getUrlEncoder().encodeToString(random);
     }
 
-    /** All users in the order of the file. */
+    /** Returns all users in file order. */
     public List<User> users() throws IOException {
         return Accounts.parse(lines()).all().stream()
                 .map(account -> new User(account.name(), account.grants()))
                 .toList();
     }
 
-    /** What is wrong with the file, a sentence for each line. */
+    /** Returns a message for each parse error in the file. */
     public List<String> mistakes() throws IOException {
         return Accounts.parse(lines()).mistakes();
     }
 
     /**
-     * Adds a user who may do nothing yet.
+     * Adds a user with no permissions.
      *
-     * @throws IllegalArgumentException if he exists, or if the name or the password cannot be used
+     * @throws IllegalArgumentException if the user already exists, or the username or password is invalid
      */
     public void add(String user, String password) throws IOException {
         add(user, password, iterations);
     }
 
     /**
-     * As {@link #add(String, String)}, with a {@link #randomPassword}. Nobody guesses that, so its hash need not be slow: neither a
-     * first start nor a first login waits for it. But the time of a refusal tells that there is such a user: only for names that
-     * are known anyway.
+     * Like {@link #add(String, String)}, but for a {@link #randomPassword}. Such a password cannot be guessed, so a
+     * cheap hash is used to speed up the first start and login. The timing of a failed login then reveals that the user
+     * exists, so use this only for well-known usernames.
      */
     public void addRandom(String user, String randomPassword) throws IOException {
         add(user, randomPassword, RANDOM_ITERATIONS);
@@ -105,11 +102,12 @@ public final class AccountFile {
                 || !user.equals(user.strip())
                 || !isPrintable(user)
                 || user.contains(":")) {
-            throw new IllegalArgumentException("a user's name has no colon, no # in front and no spaces around it: \""
-                    + user + "\" cannot be one");
+            throw new IllegalArgumentException("invalid username \"" + user
+                    + "\": must not be blank, contain ':' or control characters, start with '#', or have"
+                    + " surrounding spaces");
         }
         if (find(user).isPresent()) {
-            throw new IllegalArgumentException("there is a user " + user + " already");
+            throw new IllegalArgumentException("user " + user + " already exists");
         }
         List<String> lines = lines();
         lines.add(new Account(user, hash(password, iterations), Grants.NONE).line());
@@ -117,9 +115,9 @@ public final class AccountFile {
     }
 
     /**
-     * Changes a user's password; he keeps his permissions.
+     * Changes a user's password, leaving the permissions unchanged.
      *
-     * @throws IllegalArgumentException if there is no such user, or the password cannot be used
+     * @throws IllegalArgumentException if the user does not exist or the password is invalid
      */
     public void changePassword(String user, String password) throws IOException {
         PasswordHash hash = hash(password, iterations);
@@ -127,32 +125,33 @@ public final class AccountFile {
     }
 
     /**
-     * Gives a user a permission; one for the same pattern is replaced. It is put in front of wider ones, so that it counts.
+     * Grants a permission, replacing any grant with the same pattern. The grant is inserted before broader ones so that
+     * it takes precedence.
      *
      * @param pattern see {@link Grant}
-     * @throws IllegalArgumentException if there is no such user, or the pattern cannot be one
+     * @throws IllegalArgumentException if the user does not exist or the pattern is invalid
      */
     public void grant(String user, String pattern, Level level) throws IOException {
         List<String> mistakes = new ArrayList<>();
         Grant grant = new Grant(pattern, level);
         if (!Grants.parse(grant.toString(), mistakes).grants().equals(List.of(grant)) || !isPrintable(pattern)) {
             throw new IllegalArgumentException(
-                    "a resource is named like prn::/scope:plant/stream:raw, and \"" + pattern + "\" is not");
+                    "invalid resource \"" + pattern + "\": expected a name such as prn::/scope:plant/stream:raw");
         }
         change(user, account -> new Account(user, account.password(), with(account.grants(), grant)));
     }
 
     /**
-     * Takes a permission back.
+     * Revokes a permission.
      *
-     * @throws IllegalArgumentException if there is no such user, or he has no permission with this pattern
+     * @throws IllegalArgumentException if the user does not exist or has no grant with this pattern
      */
     public void revoke(String user, String pattern) throws IOException {
         change(user, account -> {
             List<Grant> left = without(account.grants(), pattern);
             if (left.size() == account.grants().grants().size()) {
                 throw new IllegalArgumentException(
-                        user + " has no permission for " + pattern + ", but these: " + account.grants());
+                        user + " has no permission for " + pattern + "; current permissions: " + account.grants());
             }
             return new Account(user, account.password(), new Grants(left));
         });
@@ -161,7 +160,7 @@ public final class AccountFile {
     /**
      * Removes a user.
      *
-     * @throws IllegalArgumentException if there is no such user
+     * @throws IllegalArgumentException if the user does not exist
      */
     public void remove(String user) throws IOException {
         var unused = find(user).orElseThrow(() -> unknown(user));
@@ -178,7 +177,7 @@ public final class AccountFile {
         write(lines);
     }
 
-    /** Those for fewer resources, by the length of their patterns, stand first: the first that fits counts. */
+    /** Inserts a grant so that longer, more specific patterns come first, because the first match wins. */
     private static Grants with(Grants grants, Grant grant) {
         List<Grant> all = new ArrayList<>(without(grants, grant.pattern()));
         int place = 0;
@@ -197,12 +196,12 @@ public final class AccountFile {
     }
 
     private static IllegalArgumentException unknown(String user) {
-        return new IllegalArgumentException("there is no user " + user);
+        return new IllegalArgumentException("user " + user + " does not exist");
     }
 
     private static PasswordHash hash(String password, int iterations) {
         if (password.isEmpty()) {
-            throw new IllegalArgumentException("the password is empty");
+            throw new IllegalArgumentException("password must not be empty");
         }
         return PasswordHash.of(password, iterations);
     }
@@ -225,7 +224,7 @@ public final class AccountFile {
                 : new ArrayList<>();
     }
 
-    /** Replaces the file as a whole, so that nobody ever reads half of it, and lets nobody else read it. */
+    /** Replaces the file atomically, with restricted permissions. */
     private void write(List<String> lines) throws IOException {
         Path target = Files.exists(path) ? path.toRealPath() : path.toAbsolutePath();
         SecretFiles.replace(target, (String.join("\n", lines) + "\n").getBytes(StandardCharsets.UTF_8));

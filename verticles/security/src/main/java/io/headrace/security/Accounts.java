@@ -10,10 +10,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The accounts of a file in Pravega's format, one in each line: {@code user:hash:pattern,LEVEL;pattern,LEVEL}. Lines that
- * begin with {@code #} are comments. Of two lines for a user the last counts.
+ * The parsed contents of an accounts file in Pravega's format, with one account per line:
+ * {@code user:hash:pattern,LEVEL;pattern,LEVEL}. Lines starting with {@code #} are comments. If a user appears twice,
+ * the last line wins.
  *
- * <p>Unlike Pravega 0.13 this goes on behind an empty line, and behind a damaged one.
+ * <p>Unlike in Pravega 0.13, parsing continues after an empty or malformed line.
  */
 final class Accounts {
     private static final char COMMENT = '#';
@@ -50,19 +51,19 @@ final class Accounts {
     private static @Nullable Account account(String line, List<String> mistakes) {
         String[] parts = line.split(":", 3);
         if (parts.length < 2 || parts[0].isEmpty()) {
-            mistakes.add("there is no account in it: that is user:hash:permissions");
+            mistakes.add("malformed account, expected user:hash:permissions");
             return null;
         }
         try {
             PasswordHash password = PasswordHash.parse(parts[1].strip());
             return new Account(parts[0], password, parts.length < 3 ? Grants.NONE : Grants.parse(parts[2], mistakes));
         } catch (IllegalArgumentException e) {
-            mistakes.add(parts[0] + " cannot log in, because " + e.getMessage());
+            mistakes.add(parts[0] + " cannot log in: " + e.getMessage());
             return null;
         }
     }
 
-    /** The account of a user, or null. */
+    /** Returns the user's account, or null if it does not exist. */
     @Nullable
     Account of(String name) {
         return byName.get(name);
@@ -72,7 +73,7 @@ final class Accounts {
         return List.copyOf(byName.values());
     }
 
-    /** What was changed, an event for each account and what was done to it. */
+    /** Returns an audit event for each difference from a previous version of the file. */
     List<AuditEvent> changesSince(Accounts before) {
         List<AuditEvent> changes = new ArrayList<>();
         Set<String> names = new TreeSet<>(before.byName.keySet());
@@ -96,7 +97,7 @@ final class Accounts {
         return changes;
     }
 
-    /** What is wrong with the file, by lines, without anything secret. */
+    /** Returns the parse errors, with line numbers. The messages contain no secrets. */
     List<String> mistakes() {
         return mistakes;
     }

@@ -2,16 +2,16 @@
 package io.headrace.security;
 
 /**
- * Something that an administrator may want to look up later. It has no secrets. What there is nothing to say about is empty.
+ * An audit trail entry. Contains no secrets. Fields that do not apply are empty.
  *
- * @param principal as {@link Principal#id} has it; of a login that was refused, the user if there is one of that name
- * @param face where it happened; empty for logins, which count for all faces
- * @param address of the client, without its port
- * @param operation a procedure, command or request, by its name
- * @param resource that the operation was about
- * @param needed level that the operation needs
- * @param present level that the principal had
- * @param reason why a login was refused
+ * @param principal the ID from {@link Principal#id}; for a failed login, the user's ID if the account exists
+ * @param face the listener that received the request; empty for logins, which apply to all listeners
+ * @param address the client address, without the port
+ * @param operation the name of the procedure, command or request
+ * @param resource the target of the operation
+ * @param needed the level that the operation requires
+ * @param present the level that the principal had
+ * @param reason the reason for a failed login
  */
 public record AuditEvent(
         Kind kind,
@@ -24,19 +24,19 @@ public record AuditEvent(
         String present,
         String reason) {
 
-    /** What has happened. */
+    /** The event type. */
     public enum Kind {
         LOGIN,
         LOGIN_REFUSED,
-        /** Somebody has asked for more than he may do. */
+        /** An operation was denied for lack of permission. */
         REFUSED,
-        /** A scope, stream, reader group or table was created, changed or deleted; or an account, or a key. */
+        /** A scope, stream, reader group, table, account or key was created, updated or deleted. */
         CHANGED,
-        /** Somebody has asked for such a change, and no answer came. It may have been made, or be made later. */
+        /** A change was requested, but its outcome is unknown. It may have been applied, or may be applied later. */
         IN_DOUBT
     }
 
-    /** Clients choose some of the texts, and must not fill the trail with them. */
+    /** Limits client-controlled fields so that clients cannot flood the audit trail. */
     private static final int MOST_CHARACTERS = 600;
 
     public AuditEvent {
@@ -50,27 +50,27 @@ public record AuditEvent(
     }
 
     /**
-     * Where a client has come in.
+     * The origin of a request.
      *
-     * @param face that it speaks to, such as {@link #CONTROLLER}
-     * @param address without the port
+     * @param face the listener, such as {@link #CONTROLLER}
+     * @param address the client address, without the port
      */
     public record Origin(String face, String address) {
         public static final String CONTROLLER = "controller";
         public static final String STORE = "store";
         public static final String HTTP = "http";
 
-        /** Nobody has come in: a file has changed. */
+        /** The origin of file changes, which involve no client. */
         static final Origin FILES = new Origin("files", "");
     }
 
-    /** Somebody has logged in. */
+    /** Creates an event for a successful login. */
     public static AuditEvent login(Origin from, Principal by) {
         return new AuditEvent(Kind.LOGIN, by.id(), "", from.address, "", "", "", "", "");
     }
 
     /**
-     * Somebody could not log in.
+     * Creates an event for a failed login.
      *
      * @param user see {@link RefusedException#user}
      */
@@ -78,12 +78,12 @@ public record AuditEvent(
         return new AuditEvent(Kind.LOGIN_REFUSED, user, from.face, from.address, "", "", "", "", reason);
     }
 
-    /** Somebody may not do something. */
+    /** Creates an event for a denied operation. */
     public static AuditEvent refused(Origin from, Principal by, String operation, Permission needed) {
         return refused(from, by.id(), operation, needed, by.levelOf(needed.resource()));
     }
 
-    /** As the other, for somebody who is known by a token. */
+    /** Creates an event for a denied operation by the bearer of a delegation token. */
     public static AuditEvent refused(Origin from, String by, String operation, Permission needed, Level present) {
         return new AuditEvent(
                 Kind.REFUSED,
@@ -97,17 +97,17 @@ public record AuditEvent(
                 "");
     }
 
-    /** Somebody has changed something, and not only data. */
+    /** Creates an event for an administrative change. */
     public static AuditEvent changed(Origin from, Principal by, String operation, Resource resource) {
         return new AuditEvent(Kind.CHANGED, by.id(), from.face, from.address, operation, resource.name(), "", "", "");
     }
 
-    /** This change, if nobody knows whether it is made. */
+    /** Returns a copy of this event for a change whose outcome is unknown. */
     public AuditEvent inDoubt() {
         return new AuditEvent(Kind.IN_DOUBT, principal, face, address, operation, resource, needed, present, reason);
     }
 
-    /** Somebody has changed a file that access control works with; nothing tells who. */
+    /** Creates an event for a modified security file. The principal is unknown. */
     static AuditEvent changedFile(String operation, String what) {
         return new AuditEvent(Kind.CHANGED, "", Origin.FILES.face, "", operation, what, "", "", "");
     }

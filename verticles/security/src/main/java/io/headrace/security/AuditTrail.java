@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.security;
 
-/** Where the faces of a server note who has logged in, who was refused, and who has changed what. */
+/** Records the logins, denials and administrative changes reported by listeners. */
 @FunctionalInterface
 public interface AuditTrail {
-    /** Forgets everything. */
+    /** Discards all events. */
     AuditTrail NONE = event -> {};
 
-    /** Takes note of an event. May be called on any thread, and never blocks. */
+    /** Records an event. Thread-safe and non-blocking. */
     void add(AuditEvent event);
 }

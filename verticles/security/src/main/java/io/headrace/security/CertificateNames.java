@@ -11,16 +11,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The hosts that a certificate is for, as clients compare them (RFC 6125, section 6.4). This only tells operators what clients will
- * find: it admits nobody.
+ * The hosts that a certificate covers, matched as clients match them (RFC 6125, section 6.4). Used to predict the
+ * result of hostname verification, never for access decisions.
  *
- * @param hosts names, in which the first label may be {@code *}
- * @param addresses IP addresses
+ * @param hosts the host names; the first label may be {@code *}
+ * @param addresses the IP addresses
  */
 public record CertificateNames(List<String> hosts, List<String> addresses) {
     private static final Pattern ADDRESS = Pattern.compile("[0-9]+(\\.[0-9]+){3}|[0-9a-fA-F:]*:[0-9a-fA-F:.]*");
 
-    // Kinds of alternative names: RFC 5280, section 4.2.1.6.
+    // Subject alternative name types (RFC 5280, section 4.2.1.6).
     private static final int DNS_NAME = 2;
     private static final int IP_ADDRESS = 7;
 
@@ -29,7 +29,7 @@ public record CertificateNames(List<String> hosts, List<String> addresses) {
         addresses = List.copyOf(addresses);
     }
 
-    /** Its alternative names; the common name counts only if no host name is among these. */
+    /** Extracts the subject alternative names. Falls back to the common name if they include no host name. */
     public static CertificateNames of(X509Certificate certificate) {
         List<String> hosts = alternatives(certificate, DNS_NAME);
         String common = Certificates.userOf(certificate);
@@ -51,12 +51,12 @@ public record CertificateNames(List<String> hosts, List<String> addresses) {
         }
     }
 
-    /** Whether this is an IP address, not a name. */
+    /** Returns whether the host is an IP address literal. */
     static boolean isAddress(String host) {
         return ADDRESS.matcher(host).matches();
     }
 
-    /** Whether clients take the certificate from a host with this name or IP address. */
+    /** Returns whether clients accept the certificate for the given host name or IP address. */
     public boolean fit(String host) {
         if (isAddress(host)) {
             return addresses.stream().anyMatch(address -> isSame(address, host));
@@ -67,7 +67,7 @@ public record CertificateNames(List<String> hosts, List<String> addresses) {
                         name.equalsIgnoreCase(host) || (dot > 0 && name.equalsIgnoreCase("*" + host.substring(dot))));
     }
 
-    /** An address of IPv6 can be written in many ways. */
+    /** Compares parsed addresses, because an IPv6 address has several textual forms. */
     private static boolean isSame(String address, String other) {
         try {
             return InetAddress.getByName(address).equals(InetAddress.getByName(other));
@@ -76,12 +76,12 @@ public record CertificateNames(List<String> hosts, List<String> addresses) {
         }
     }
 
-    /** The hosts, and then the addresses. */
+    /** Returns the host names followed by the addresses. */
     List<String> all() {
         return Stream.concat(hosts.stream(), addresses.stream()).toList();
     }
 
-    /** All of them, for people. */
+    /** Returns all names as a human-readable list. */
     @Override
     public String toString() {
         List<String> all = all();

@@ -25,21 +25,21 @@ import javax.naming.ldap.Rdn;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The certificate of a server that was given none, and the authority that has signed it. Both are made with the {@code keytool} of
- * the JVM, which is the only part of the JDK that makes certificates.
+ * A generated certificate and its CA, for servers that have no certificate configured. Both are generated with
+ * {@code keytool}, the only part of the JDK that can create certificates.
  *
- * @param authority PEM file for clients, by which they know this server
- * @param certificate PEM file with that of the server
- * @param key PEM file with its private key; may be the same file
+ * @param authority the PEM file with the CA certificate that clients must trust
+ * @param certificate the PEM file with the server certificate
+ * @param key the PEM file with the server's private key; may be the same as {@code certificate}
  */
 public record Certificates(Path authority, Path certificate, Path key) {
-    /** The name of the file with the authority's certificate, in a folder with certificates. */
+    /** File name of the CA certificate in a certificate directory. */
     public static final String AUTHORITY_FILE = "authority.pem";
 
-    /** The file with the certificate of the authority that signs those of users, in the same folder. */
+    /** File name of the certificate of the CA that signs user certificates, in the same directory. */
     public static final String USERS_FILE = "users.pem";
 
-    /** No secret: the file can only be read by its owner, as the PEM files beside it. */
+    /** Not a secret: like the PEM files, the key store is protected by file permissions. */
     private static final String PASSWORD = "headrace";
 
     private static final String AUTHORITY = "authority";
@@ -48,20 +48,20 @@ public record Certificates(Path authority, Path certificate, Path key) {
     private static final int AUTHORITY_DAYS = 3650;
     private static final int OWN_DAYS = 730;
 
-    /** A certificate that ends sooner is replaced at the start. */
+    /** A certificate that expires within this period is renewed at startup. */
     private static final Duration RENEWED_BEFORE = Duration.ofDays(180);
 
-    /** Bounds the certificate of a server that has another address at each start. */
+    /** Limits certificate growth on a server whose address changes on every start. */
     private static final int MOST_NAMES = 16;
 
     private static final long SECONDS = 60;
 
     /**
-     * Those in a folder. Makes what is missing, and a new certificate of the server if the present one ends soon or lacks a name.
-     * That keeps the former names, since clients may still use them.
+     * Returns the certificate files in a directory, generating any that are missing. Reissues the server certificate if
+     * it expires soon or lacks a name. Previous names are retained because clients may still use them.
      *
-     * @param names host names and IP addresses under which clients reach this server
-     * @throws IOException if they cannot be made; the message says why
+     * @param names the host names and IP addresses that clients use to reach this server
+     * @throws IOException if the certificates cannot be generated
      */
     public static Certificates in(Path folder, Collection<String> names) throws IOException {
         return in(folder, names, Instant.now());
@@ -70,7 +70,8 @@ public record Certificates(Path authority, Path certificate, Path key) {
     static Certificates in(Path folder, Collection<String> names, Instant now) throws IOException {
         Certificates own = new Certificates(
                 folder.resolve(AUTHORITY_FILE), folder.resolve("certificate.pem"), folder.resolve("key.pem"));
-        // A server whose authority's key is kept elsewhere starts for as long as its certificate lasts.
+        // If the CA key is kept elsewhere, skip early renewal so that the server can start until the certificate
+        // expires.
         return own.madeFor(own.withFormer(names), Files.exists(own.store()) ? now.plus(RENEWED_BEFORE) : now);
     }
 
@@ -85,11 +86,12 @@ public record Certificates(Path authority, Path certificate, Path key) {
     }
 
     /**
-     * Those of one machine of a cluster, with certificate and private key in one file. All of a folder have the same authority.
+     * Returns the certificate files for a cluster machine, generating them if necessary. The certificate and private
+     * key share one file. All certificates in a directory have the same CA.
      *
-     * @param file its name in the folder
-     * @param names host names and IP addresses of the machine
-     * @throws IOException if they cannot be made; the message says why
+     * @param file the file name within the directory
+     * @param names the machine's host names and IP addresses
+     * @throws IOException if the certificates cannot be generated
      */
     public static Certificates ofMachine(Path folder, String file, Collection<String> names) throws IOException {
         return new Certificates(folder.resolve(AUTHORITY_FILE), folder.resolve(file), folder.resolve(file))
@@ -97,25 +99,24 @@ public record Certificates(Path authority, Path certificate, Path key) {
     }
 
     /**
-     * Makes one by which a user logs in, with its private key in the same file. Users have an authority of their own: whoever has a
-     * certificate of a cluster's authority counts as one of its processes.
+     * Generates a client certificate for a user, with the private key in the same file. Users have a separate CA
+     * because any certificate from the cluster CA authenticates a cluster process.
      *
-     * @param folder that of the accounts
-     * @param file to be made
-     * @throws IOException if it cannot be made; the message says why
+     * @param folder the directory that contains the accounts file
+     * @param file the file to create
+     * @throws IOException if the certificate cannot be generated
      */
     public static void ofUser(Path folder, String user, Path file) throws IOException {
         new Certificates(folder.resolve(USERS_FILE), file, file)
                 .make(List.of("-dname", COMMON_NAME + "=" + Rdn.escapeValue(user)), true);
         if (!user.equals(userOf(Pem.certificates(Files.readAllBytes(file)).get(0)))) {
             Files.delete(file);
-            throw new IOException(
-                    "the name \"" + user + "\" cannot be written into a certificate here: use a locale with UTF-8,"
-                            + " such as LC_ALL=C.UTF-8");
+            throw new IOException("cannot encode username \"" + user
+                    + "\" in a certificate; use a UTF-8 locale, such as LC_ALL=C.UTF-8");
         }
     }
 
-    /** The user whom a certificate names: the common name of its subject. Null if it has none. */
+    /** Returns the subject's common name, which is the username, or null if it is absent. */
     public static @Nullable String userOf(X509Certificate certificate) {
         try {
             return new LdapName(certificate.getSubjectX500Principal().getName())
@@ -155,31 +156,30 @@ public record Certificates(Path authority, Path certificate, Path key) {
         return Pem.certificates(Files.readAllBytes(certificate)).get(0);
     }
 
-    /** The file with the authority's private key. */
+    /** Returns the path of the key store that holds the CA's private key. */
     private Path store() {
         String name = String.valueOf(authority.getFileName());
         return authority.resolveSibling(name.substring(0, name.lastIndexOf('.')) + ".p12");
     }
 
     /**
-     * Makes certificate and key, and the authority if there is none yet.
+     * Generates the certificate and key, and the CA if it does not exist.
      *
-     * @param isOfUser whether they are for whoever calls this, and not for a service
+     * @param isOfUser whether the file should be owned by the calling user rather than the service
      */
     private void make(List<String> about, boolean isOfUser) throws IOException {
         Path store = store();
         try {
             if (!Files.exists(store)) {
                 if (Files.exists(authority)) {
-                    throw new IOException(
-                            "the key of the authority, " + store + ", is missing: bring it back. Or delete " + authority
-                                    + " to make a new authority, which all who trust the present one refuse");
+                    throw new IOException("CA key " + store + " is missing; restore it, or delete " + authority
+                            + " to generate a new CA (peers that trust the current CA will reject the new" + " one)");
                 }
                 makeAuthority(store);
             }
             makeOwn(store, about, isOfUser);
         } catch (GeneralSecurityException e) {
-            throw new IOException(store + " is damaged: " + e.getMessage(), e);
+            throw new IOException(store + " is corrupt: " + e.getMessage(), e);
         }
     }
 
@@ -235,15 +235,15 @@ public record Certificates(Path authority, Path certificate, Path key) {
     }
 
     /**
-     * Makes a key pair with a certificate; P-256 is what all clients know. The file has the rights of a secret, and its password is
-     * none: so no time is spent on making that hard to guess.
+     * Generates a key pair and certificate using P-256, which all clients support. Key stretching is minimized because
+     * the key store is protected by file permissions, not by its password.
      */
     private static void keytool(Path store, String alias, int days, List<String> more) throws IOException {
         Path tool = Path.of(System.getProperty("java.home"), "bin", "keytool");
         if (!Files.isExecutable(tool)) {
-            throw new IOException(
-                    tool + " is missing, which makes certificates: use a whole Java runtime, or give the server"
-                            + " a certificate with --tls-certificate and --tls-key");
+            throw new IOException("cannot generate certificates because " + tool
+                    + " is missing; use a full Java runtime, or provide a certificate with"
+                    + " --tls-certificate and --tls-key");
         }
         List<String> command = new ArrayList<>(List.of(
                 tool.toString(),
@@ -272,11 +272,11 @@ public record Certificates(Path authority, Path certificate, Path key) {
         try {
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             if (!process.waitFor(SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
-                throw new IOException("keytool has failed: " + output.strip());
+                throw new IOException("keytool failed: " + output.strip());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while a certificate was made", e);
+            throw new IOException("interrupted while generating a certificate", e);
         } finally {
             process.destroyForcibly();
         }

@@ -11,11 +11,11 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the claims of an access token grant, one rule in each line: {@code claim=value:pattern,LEVEL;pattern,LEVEL}. A claim of a
- * claim is written with a dot, such as {@code realm_access.roles=operators}; of a list one element must be the value. The
- * permissions of all rules that fit count, in the order of the file. Lines that begin with {@code #} are comments.
+ * Maps access token claims to permissions, with one rule per line: {@code claim=value:pattern,LEVEL;pattern,LEVEL}.
+ * Nested claims use dot notation, as in {@code realm_access.roles=operators}. A list claim matches if any element
+ * equals the value. The grants of all matching rules apply, in file order. Lines starting with {@code #} are comments.
  *
- * @param version the same for the same rules, in every process
+ * @param version a hash of the rules, identical across processes
  */
 record ClaimRules(List<Rule> rules, String version) {
     record Rule(List<String> claim, String value, Grants grants) {
@@ -38,7 +38,7 @@ record ClaimRules(List<Rule> rules, String version) {
         rules = List.copyOf(rules);
     }
 
-    /** @throws IOException if a line is no rule; none is left out, because a missing exception would grant more */
+    /** @throws IOException if a line is malformed; skipping it could drop a restriction and grant too much */
     static ClaimRules parse(byte[] file) throws IOException {
         List<Rule> rules = new ArrayList<>();
         List<String> lines = new String(file, StandardCharsets.UTF_8).lines().toList();
@@ -49,7 +49,7 @@ record ClaimRules(List<Rule> rules, String version) {
                 int colon = line.indexOf(":prn::");
                 List<String> mistakes = new ArrayList<>();
                 if (equals <= 0 || colon < equals) {
-                    throw new IOException("line " + (i + 1) + ": a rule is written claim=value:permissions");
+                    throw new IOException("line " + (i + 1) + ": malformed rule, expected claim=value:permissions");
                 }
                 Grants grants = Grants.parse(line.substring(colon + 1), mistakes);
                 if (!mistakes.isEmpty()) {

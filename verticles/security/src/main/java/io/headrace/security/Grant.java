@@ -2,9 +2,9 @@
 package io.headrace.security;
 
 /**
- * A level for all resources that a pattern names.
+ * Grants a level on all resources that match a pattern.
  *
- * @param pattern the whole name of a resource, in which {@code *} stands for any characters, also for none and for slashes
+ * @param pattern matched against the entire resource name; {@code *} matches zero or more characters, including slashes
  */
 public record Grant(String pattern, Level level) {
     private static final char ANY = '*';
@@ -13,11 +13,11 @@ public record Grant(String pattern, Level level) {
         return matches(pattern, resource.name());
     }
 
-    /** Takes at most the product of both lengths in steps, whatever the pattern. */
+    /** Runs in O(pattern length * text length) for any pattern. */
     private static boolean matches(String pattern, String text) {
         int p = 0;
         int t = 0;
-        // Where to go on after the last star, if what follows it does not match where it was tried.
+        // Backtracking point after the last wildcard, used on a mismatch.
         int afterStar = -1;
         int retry = 0;
         while (t < text.length()) {
@@ -42,7 +42,7 @@ public record Grant(String pattern, Level level) {
         return p == pattern.length();
     }
 
-    /** As in an account file. */
+    /** Returns this grant in accounts file syntax. */
     @Override
     public String toString() {
         return pattern + "," + level;

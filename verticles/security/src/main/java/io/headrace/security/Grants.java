@@ -6,11 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What somebody has been granted. The first grant that is about a resource counts, not the highest, as in Pravega 0.13; so a
- * narrow grant before a wide one makes an exception.
+ * The ordered grants of a principal. As in Pravega 0.13, the first matching grant wins rather than the highest, so a
+ * narrow grant overrides a broader one that follows it.
  */
 public record Grants(List<Grant> grants) {
-    /** No permission at all. */
+    /** No permissions. */
     public static final Grants NONE = new Grants(List.of());
 
     /** All permissions. */
@@ -22,7 +22,7 @@ public record Grants(List<Grant> grants) {
         grants = List.copyOf(grants);
     }
 
-    /** The level for a resource. */
+    /** Returns the level granted on a resource. */
     public Level levelOf(Resource resource) {
         for (Grant grant : grants) {
             if (grant.isAbout(resource)) {
@@ -33,10 +33,10 @@ public record Grants(List<Grant> grants) {
     }
 
     /**
-     * Reads entries as they stand in an account file: {@code pattern,LEVEL;pattern,LEVEL}, with spaces around pattern and
-     * level, and empty entries, ignored.
+     * Parses grants in accounts file syntax: {@code pattern,LEVEL;pattern,LEVEL}. Ignores empty entries and whitespace
+     * around patterns and levels.
      *
-     * @param mistakes gets a sentence for each entry that grants nothing
+     * @param mistakes receives an error message for each invalid entry
      */
     static Grants parse(String text, List<String> mistakes) {
         List<Grant> grants = new ArrayList<>();
@@ -47,10 +47,11 @@ public record Grants(List<Grant> grants) {
                 Level level =
                         comma < 0 ? null : level(entry.substring(comma + 1).strip());
                 if (level == null) {
-                    mistakes.add(
-                            "\"" + entry.strip() + "\" has no level: write ,READ or ,READ_UPDATE behind the resource");
+                    mistakes.add("\"" + entry.strip()
+                            + "\" has no valid level; append ,READ or ,READ_UPDATE to the resource");
                 } else if (!pattern.startsWith(PREFIX)) {
-                    mistakes.add("\"" + entry.strip() + "\" is about no resource: these begin with " + PREFIX);
+                    mistakes.add("\"" + entry.strip() + "\" has an invalid resource; resource names must start with "
+                            + PREFIX);
                 } else {
                     grants.add(new Grant(pattern, level));
                 }
@@ -68,7 +69,7 @@ public record Grants(List<Grant> grants) {
         return null;
     }
 
-    /** As in an account file. */
+    /** Returns these grants in accounts file syntax. */
     @Override
     public String toString() {
         return String.join(";", grants.stream().map(Grant::toString).toList());

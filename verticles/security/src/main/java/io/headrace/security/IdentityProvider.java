@@ -30,24 +30,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes the access tokens of an OpenID provider: JWTs with an issuer, an audience and a signature by one of the provider's public
- * keys. While the provider is away, the keys that were read last count for some hours.
+ * Validates JWT access tokens from an OpenID provider against the expected issuer, the audience and the provider's
+ * public keys. If the provider is unavailable, cached keys remain valid for several hours.
  */
 final class IdentityProvider implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(IdentityProvider.class);
     private static final int THREADS = 2;
     private static final long OUTAGE_MILLIS = 4L * 60 * 60 * 1000;
 
-    /** The library's half of a second is too little for a provider that is far away or busy. */
+    /** The library default of 500 ms is too short for a distant or busy provider. */
     private static final int FETCH_MILLIS = 3_000;
 
-    /** By which the clocks of the provider and of servers may differ. */
+    /** Tolerated clock skew between the provider and servers. */
     private static final int LEEWAY_SECONDS = 5;
 
-    /** Tokens that are remembered; then all are forgotten. */
+    /** The token cache is cleared when it reaches this size. */
     private static final int MOST_KNOWN = 10_000;
 
-    /** Signatures with a secret are not among them: a public key must never be taken for one. */
+    /** Excludes symmetric algorithms so that a public key can never be used as an HMAC secret. */
     private static final Set<JWSAlgorithm> ALGORITHMS = Set.of(
             JWSAlgorithm.RS256,
             JWSAlgorithm.RS384,
@@ -59,7 +59,7 @@ final class IdentityProvider implements AutoCloseable {
             JWSAlgorithm.ES384,
             JWSAlgorithm.ES512);
 
-    /** Somebody with a token. */
+    /** A principal authenticated by an access token. */
     private record Bearer(String id, JWTClaimsSet claims, Supplier<ClaimRules> rules, long expiresMillis)
             implements Principal {
         boolean counts() {
@@ -82,15 +82,15 @@ final class IdentityProvider implements AutoCloseable {
     private final Workers workers = new Workers("access tokens", THREADS);
     private final ConcurrentHashMap<String, Bearer> known = new ConcurrentHashMap<>();
 
-    /** Whether the provider's keys were asked for in vain, and no others are known. */
+    /** Whether fetching the provider's keys failed and no cached keys are available. */
     private volatile boolean isSilent;
 
-    /** @param keys where the provider has its public keys, as a JWK set */
+    /** @param keys the URL of the provider's JWK set */
     IdentityProvider(String issuer, String audience, URL keys, Supplier<ClaimRules> rules) {
         this(issuer, audience, keys, rules, FETCH_MILLIS);
     }
 
-    /** @param fetchMillis how long the provider may take to accept a connection, and again to answer */
+    /** @param fetchMillis the connect timeout and the read timeout for fetching keys */
     IdentityProvider(String issuer, String audience, URL keys, Supplier<ClaimRules> rules, int fetchMillis) {
         this.rules = rules;
         JWKSource<SecurityContext> source = JWKSourceBuilder.<SecurityContext>create(
@@ -143,13 +143,13 @@ final class IdentityProvider implements AutoCloseable {
         } catch (UntimelyException e) {
             throw new RefusedException(RefusedException.Reason.CREDENTIALS, String.valueOf(e.getMessage()));
         } catch (RateLimitReachedException e) {
-            // The provider has just been asked for its keys: because of other tokens with unknown ones, or in vain.
+            // A key fetch was just attempted. Either it failed, or another token with an unknown key triggered it.
             throw isSilent ? silent() : AccessControl.refused();
         } catch (KeySourceException e) {
             if (!isSilent) {
                 isSilent = true;
                 LOG.warn(
-                        "nobody can log in with an access token, because the identity provider does not answer: {}",
+                        "Cannot authenticate access tokens because the identity provider is" + " unavailable: {}",
                         e.getMessage());
             }
             throw silent();
@@ -158,7 +158,7 @@ final class IdentityProvider implements AutoCloseable {
         }
     }
 
-    /** The provider has signed the token, so whoever has it may know why it does not count. */
+    /** Signals an expired or not yet valid token. The signature has been verified, so the reason can be disclosed. */
     private static final class UntimelyException extends BadJWTException {
         private static final long serialVersionUID = 1;
 
@@ -172,17 +172,18 @@ final class IdentityProvider implements AutoCloseable {
         Date expires = claims.getExpirationTime();
         Date begins = claims.getNotBeforeTime();
         if (expires != null && expires.toInstant().plusSeconds(LEEWAY_SECONDS).isBefore(now)) {
-            throw new UntimelyException(
-                    "the access token has expired: get a new one; if it is new, compare the clocks of server and identity provider");
+            throw new UntimelyException("access token has expired (exp); obtain a new token, or check for clock skew"
+                    + " between the server and the identity provider");
         }
         if (begins != null && begins.toInstant().minusSeconds(LEEWAY_SECONDS).isAfter(now)) {
             throw new UntimelyException(
-                    "the access token does not count yet: compare the clocks of server and identity provider");
+                    "access token is not yet valid (nbf); check for clock skew between the server and"
+                            + " the identity provider");
         }
     }
 
     private static RefusedException silent() {
-        return new RefusedException(RefusedException.Reason.BUSY, "the identity provider does not answer: try again");
+        return new RefusedException(RefusedException.Reason.BUSY, "identity provider is unavailable; retry later");
     }
 
     @Override

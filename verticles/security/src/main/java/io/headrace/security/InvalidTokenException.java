@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.security;
 
-/** A token does not count, whatever is asked for. */
+/** Thrown when a token is invalid, regardless of the requested operation. */
 final class InvalidTokenException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -12,7 +12,7 @@ final class InvalidTokenException extends Exception {
         this.mayBeRenewed = mayBeRenewed;
     }
 
-    /** Whether a new token from the controller may do: this one is signed, but not with a key that counts now. */
+    /** Returns whether a new token from the controller may help, because this one was not signed with a current key. */
     boolean mayBeRenewed() {
         return mayBeRenewed;
     }

@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.security;
 
-/** What somebody may do with a resource. Each level includes those before it. */
+/** An access level on a resource. Each level includes the preceding ones. */
 public enum Level {
     NONE,
     READ,
     READ_UPDATE;
 
-    /** Whether this level is enough for something that needs {@code needed}. */
+    /** Returns whether this level is at least {@code needed}. */
     public boolean allows(Level needed) {
         return compareTo(needed) >= 0;
     }

@@ -11,15 +11,15 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 
 /**
- * The hash of a password, in the form of Pravega's account files: PBKDF2 with HMAC-SHA-256 over a random salt, written as
- * {@code iterations:salt:result} with the last two in hexadecimal, and that text in hexadecimal again.
+ * A password hash in Pravega's accounts file format: PBKDF2 with HMAC-SHA-256 and a random salt. It is serialized as
+ * {@code iterations:salt:result} with the last two fields in hex, and that string is hex-encoded again.
  *
- * @param iterations how often the function is applied: 1 to 10,000,000
- * @param salt in hexadecimal
- * @param result in hexadecimal
+ * @param iterations the iteration count, from 1 to 10,000,000
+ * @param salt the hex-encoded salt
+ * @param result the hex-encoded derived key
  */
 record PasswordHash(int iterations, String salt, String result) {
-    /** What OWASP advised for this function in 2023; takes some tenths of a second. */
+    /** The 2023 OWASP recommendation for this function. Takes a few hundred milliseconds. */
     static final int ITERATIONS = 600_000;
 
     private static final int MOST_ITERATIONS = 10_000_000;
@@ -36,7 +36,7 @@ record PasswordHash(int iterations, String salt, String result) {
                 iterations, HEX.formatHex(salt), HEX.formatHex(derive(password, salt, iterations, RESULT_BYTES)));
     }
 
-    /** @throws IllegalArgumentException if it has not the form of a hash */
+    /** @throws IllegalArgumentException if the hash is malformed */
     static PasswordHash parse(String text) {
         try {
             String[] parts = new String(HEX.parseHex(text), StandardCharsets.US_ASCII).split(":", -1);
@@ -48,12 +48,12 @@ record PasswordHash(int iterations, String salt, String result) {
                 }
             }
         } catch (IllegalArgumentException e) {
-            // What was read must not get into a message.
+            // Drop the cause: its message could leak the input.
         }
-        throw new IllegalArgumentException("the password's hash is damaged");
+        throw new IllegalArgumentException("password hash is malformed");
     }
 
-    /** Compares as many bytes as the function makes at a time: those behind them would cost as much again, and say nothing new. */
+    /** Compares only the first PBKDF2 block. Deriving the second would double the cost without adding security. */
     boolean matches(String password) {
         byte[] expected = Arrays.copyOf(HEX.parseHex(result), COMPARED_BYTES);
         return MessageDigest.isEqual(expected, derive(password, HEX.parseHex(salt), iterations, COMPARED_BYTES));
@@ -66,21 +66,21 @@ record PasswordHash(int iterations, String salt, String result) {
                     .generateSecret(spec)
                     .getEncoded();
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java has no PBKDF2", e);
+            throw new IllegalStateException("this JVM does not support PBKDF2", e);
         } finally {
             spec.clearPassword();
         }
     }
 
-    /** The form of account files. */
+    /** Returns the hash in accounts file format. */
     String text() {
         String parts = iterations + ":" + salt + ":" + result;
         return HEX.formatHex(parts.getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** Says nothing, so that no log can. */
+    /** Redacted to keep the hash out of logs. */
     @Override
     public String toString() {
-        return "a password's hash";
+        return "PasswordHash[redacted]";
     }
 }

@@ -15,22 +15,25 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Checks passwords. To derive a hash takes some tenths of a second on purpose, so a few threads do that, whoever asks, and the
- * outcome is remembered: a client sends its password with each call. What is remembered is no password, but its HMAC with a key
- * that this process has made up.
+ * Verifies passwords. Hashing deliberately takes a few hundred milliseconds, so it runs on a small shared thread pool.
+ * Results are cached because clients send their password with every call. The cache stores an HMAC of each password
+ * under a random per-process key, never the password itself.
  */
 final class Passwords implements AutoCloseable {
     private static final String HMAC = "HmacSHA256";
     private static final int KEY_BYTES = 32;
 
-    /** The threads have at most this part of the processors. */
+    /** The pool has one thread for this many CPUs. */
     private static final int SHARE = 4;
 
-    /** Takes as long as that of a user who exists, but for the administrator's first password, and matches nothing. */
+    /**
+     * Used for unknown users. Matches no password, but takes as long to check as a real hash (except the initial admin
+     * password's).
+     */
     private static final PasswordHash NOBODY =
             new PasswordHash(PasswordHash.ITERATIONS, "00".repeat(KEY_BYTES), "00".repeat(2 * KEY_BYTES));
 
-    /** Wrong passwords that are remembered; then all are forgotten. */
+    /** The cache of rejected passwords is cleared when it reaches this size. */
     private static final int MOST_WRONG = 1000;
 
     private record Outcome(PasswordHash hash, String fingerprint) {}
@@ -40,13 +43,13 @@ final class Passwords implements AutoCloseable {
     private final Workers workers =
             new Workers("passwords", Math.max(1, Runtime.getRuntime().availableProcessors() / SHARE));
 
-    /** The last right password of each account. */
+    /** The most recently accepted password of each account. */
     private final Map<String, Outcome> right = new ConcurrentHashMap<>();
 
-    /** A client that has a wrong one does not stop to ask. */
+    /** Cached because a client with a wrong password keeps retrying. */
     private final Set<Outcome> wrong = ConcurrentHashMap.newKeySet();
 
-    /** What is being checked: a client that starts makes many calls at a time. */
+    /** Checks in progress. Shared because a client makes many concurrent calls at startup. */
     private final Map<Outcome, CompletableFuture<Boolean>> checking = new ConcurrentHashMap<>();
 
     Passwords(Supplier<Accounts> accounts) {
@@ -56,7 +59,7 @@ final class Passwords implements AutoCloseable {
         this.key = new SecretKeySpec(random, HMAC);
     }
 
-    /** Whether this is the user's password; false as well if there is no such user. */
+    /** Checks a user's password. The result is false if the password is wrong or the user does not exist. */
     CompletionStage<Boolean> check(String user, String password) {
         String fingerprint = fingerprint(user, password);
         Account account = accounts.get().of(user);
@@ -101,11 +104,11 @@ final class Passwords implements AutoCloseable {
             Mac mac = Mac.getInstance(HMAC);
             mac.init(key);
             mac.update(user.getBytes(StandardCharsets.UTF_8));
-            // No user has it in his name.
+            // Unambiguous separator: usernames cannot contain ':'.
             mac.update((byte) ':');
             return HexFormat.of().formatHex(mac.doFinal(password.getBytes(StandardCharsets.UTF_8)));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java has no " + HMAC, e);
+            throw new IllegalStateException("this JVM does not support " + HMAC, e);
         }
     }
 

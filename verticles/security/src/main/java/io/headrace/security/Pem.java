@@ -24,24 +24,24 @@ import java.util.regex.Pattern;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 
-/** Reads and writes files with certificates and private keys as text (RFC 7468). Both may be in one file. */
+/** Reads and writes PEM-encoded certificates and private keys (RFC 7468). A file may contain both. */
 public final class Pem {
     private static final String CERTIFICATE = "CERTIFICATE";
     private static final String PRIVATE_KEY = "PRIVATE KEY";
     private static final String OWN = "own";
 
-    /** Messages do not repeat causes, which could quote the key. */
+    /** Omits the cause, whose message could leak the key. */
     private static final String DAMAGED =
-            "the certificate or the private key is damaged, or they do not belong together;"
-                    + " the key has to be in PEM as PKCS #8, not encrypted";
+            "certificate or private key is malformed, or they do not match; the key must be unencrypted"
+                    + " PKCS #8 in PEM format";
 
     private Pem() {}
 
     /**
-     * All certificates in a file, in their order.
+     * Parses all certificates in a file, in order.
      *
-     * @param file has at least one, unless it is empty
-     * @throws IOException if there is none, or one is damaged
+     * @param file the file contents; may be empty
+     * @throws IOException if a non-empty file has no certificate, or a certificate is malformed
      */
     public static List<X509Certificate> certificates(byte[] file) throws IOException {
         try {
@@ -51,18 +51,18 @@ public final class Pem {
                 all.add((X509Certificate) factory.generateCertificate(new ByteArrayInputStream(part)));
             }
             if (all.isEmpty() && file.length > 0) {
-                throw new IOException("there is no certificate in PEM in it");
+                throw new IOException("no PEM certificate found");
             }
             return all;
         } catch (CertificateException | IllegalArgumentException e) {
-            throw new IOException("a certificate in it is damaged: " + e.getMessage(), e);
+            throw new IOException("malformed certificate: " + e.getMessage(), e);
         }
     }
 
     /**
-     * Certificates that are trusted, as the TLS of the JVM takes them.
+     * Creates a trust store from the certificates in a file.
      *
-     * @throws IOException if one is damaged
+     * @throws IOException if a certificate is malformed
      */
     public static KeyStore trusted(byte[] file) throws IOException {
         try {
@@ -72,25 +72,25 @@ public final class Pem {
             }
             return store;
         } catch (GeneralSecurityException e) {
-            throw new IOException("its certificates cannot be used: " + e.getMessage(), e);
+            throw new IOException("cannot create a trust store from the certificates: " + e.getMessage(), e);
         }
     }
 
-    /** What tells whether one of the authorities in a file has signed a certificate; empty if there are none. */
+    /** Creates a trust manager for the CAs in a file, or returns empty if there are none. */
     static Optional<X509TrustManager> authorities(byte[] file) throws IOException {
         try {
             TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
             factory.init(trusted(file));
             return file.length == 0 ? Optional.empty() : Optional.of((X509TrustManager) factory.getTrustManagers()[0]);
         } catch (GeneralSecurityException e) {
-            throw new IOException("its certificates cannot be used: " + e.getMessage(), e);
+            throw new IOException("cannot create a trust manager from the certificates: " + e.getMessage(), e);
         }
     }
 
     /**
-     * The certificate and the private key of a file, as the TLS of the JVM takes them, without a password.
+     * Creates a key store with an empty password from the certificate and private key in a file.
      *
-     * @throws IOException if one of them is missing or damaged
+     * @throws IOException if either is missing or malformed
      */
     public static KeyStore own(byte[] file) throws IOException {
         List<X509Certificate> chain = certificates(file);
@@ -110,9 +110,9 @@ public final class Pem {
     }
 
     /**
-     * Checks that a certificate and a private key belong together.
+     * Verifies that a private key matches a certificate.
      *
-     * @throws IOException if not, or if one of them is damaged
+     * @throws IOException if they do not match, or either is malformed
      */
     public static void check(byte[] certificate, byte[] key) throws IOException {
         X509Certificate first = certificates(certificate).get(0);
@@ -130,7 +130,7 @@ public final class Pem {
             signature.initVerify(known);
             signature.update(certificate);
             if (!signature.verify(signed)) {
-                throw new IOException("the certificate and the private key do not belong together");
+                throw new IOException("private key does not match the certificate");
             }
         } catch (GeneralSecurityException | IllegalArgumentException | IndexOutOfBoundsException e) {
             throw new IOException(DAMAGED);
@@ -143,7 +143,7 @@ public final class Pem {
                         new PKCS8EncodedKeySpec(parts(PRIVATE_KEY, file).get(0)));
     }
 
-    /** All parts of a kind, decoded. */
+    /** Decodes all PEM blocks with the given label. */
     private static List<byte[]> parts(String kind, byte[] file) {
         Matcher matcher = Pattern.compile("-----BEGIN " + kind + "-----([^-]*)-----END " + kind + "-----")
                 .matcher(new String(file, StandardCharsets.US_ASCII));
@@ -158,7 +158,7 @@ public final class Pem {
         return encode(CERTIFICATE, certificate.getEncoded());
     }
 
-    /** In PKCS #8. */
+    /** Encodes a private key as PKCS #8. */
     static byte[] of(PrivateKey key) {
         return encode(PRIVATE_KEY, key.getEncoded());
     }

@@ -2,22 +2,22 @@
 package io.headrace.security;
 
 /**
- * What an operation needs.
+ * A permission required by an operation.
  *
- * @param level at least
+ * @param level the minimum access level
  */
 public record Permission(Resource resource, Level level) {
-    /** To look at it. */
+    /** Returns the permission to read a resource. */
     public static Permission read(Resource resource) {
         return new Permission(resource, Level.READ);
     }
 
-    /** To change it. */
+    /** Returns the permission to modify a resource. */
     public static Permission update(Resource resource) {
         return new Permission(resource, Level.READ_UPDATE);
     }
 
-    /** Whether somebody has it now. */
+    /** Returns whether the principal currently has this permission. */
     public boolean isOf(Principal principal) {
         return principal.levelOf(resource).allows(level);
     }

@@ -3,40 +3,41 @@ package io.headrace.security;
 
 import io.headrace.codecs.name.Names;
 
-/**
- * Somebody who has logged in. Permissions are looked up each time, so that changes count at once.
- */
+/** An authenticated identity. Permissions are looked up on every check, so changes take effect immediately. */
 public interface Principal {
-    /** Who the processes of the cluster are to each other. */
+    /** The principal ID of cluster processes. */
     String NODE = "node";
 
-    /** Who it is, for logs: {@code user:NAME}, {@code token:NAME}, {@code node}, or {@code anybody}. */
+    /** Returns the ID used in logs: {@code user:NAME}, {@code token:NAME}, {@code node} or {@code anybody}. */
     String id();
 
-    /** What he may do with a resource now. */
+    /** Returns this principal's current access level on a resource. */
     Level levelOf(Resource resource);
 
-    /** When his credentials expire, in milliseconds since 1970; {@link Long#MAX_VALUE} if they do not. */
+    /**
+     * Returns the expiry time of the credentials in epoch milliseconds, or {@link Long#MAX_VALUE} if they do not
+     * expire.
+     */
     default long expiresMillis() {
         return Long.MAX_VALUE;
     }
 
     /**
-     * The version of what he has logged in by: of his password, or of the rules for access tokens. Tokens for stores count for as long
-     * as that stays the same. Empty if there is no such thing.
+     * Returns the version of the password or claim rules used to authenticate, or an empty string if neither applies.
+     * Delegation tokens become invalid when this version changes.
      */
     default String loginVersion() {
         return "";
     }
 
     /**
-     * What he may do with the segments of a stream now, or of a table, or of an internal stream. Readers note in the stream of
-     * their group where they are, so whoever may read with a group may write there. Those of the published client also set up a
-     * writer of the watermarks that they read.
+     * Returns this principal's current access level on the segments of a stream, table or internal stream. Readers
+     * record their positions in the group's state stream, so permission to read with a group implies write access to
+     * that stream. The Pravega client's readers also open a writer on the mark streams that they read.
      *
-     * @param stream as it stands in the names of the segments
+     * @param stream the stream name as it appears in segment names
      * @param readersNeed see {@link Access#readersNeed}
-     * @return {@link Level#NONE} if one of the names is empty, or more than one name
+     * @return the level, or {@link Level#NONE} if either name is empty or contains a separator
      */
     default Level levelOfSegments(String scope, String stream, Level readersNeed) {
         if (!isOneName(scope) || !isOneName(stream)) {
@@ -51,8 +52,8 @@ public interface Principal {
     }
 
     /**
-     * Tokens name segments by how their names begin, and any other text could begin those of something else. The rules for names of
-     * streams would be too strict: the schema registry makes tables with names of its own.
+     * Tokens match segments by name prefix, so an empty name or a separator could match another resource. The stream
+     * naming rules would be too strict here, because the schema registry uses its own table names.
      */
     private static boolean isOneName(String text) {
         return !text.isEmpty() && text.indexOf('/') < 0 && text.indexOf(':') < 0;

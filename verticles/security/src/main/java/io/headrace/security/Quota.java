@@ -2,12 +2,12 @@
 package io.headrace.security;
 
 /**
- * How much somebody may use of each port of a server.
+ * The per-listener usage limits of a principal. {@link Long#MAX_VALUE} means unlimited.
  *
- * @param in bytes per second that he may send; {@link Long#MAX_VALUE} for any number, here as in the others
- * @param out bytes per second that he may be sent
- * @param connections that he may have at a time
- * @param streams how many a scope may have for him to create another one in it
+ * @param in the maximum inbound rate, in bytes per second
+ * @param out the maximum outbound rate, in bytes per second
+ * @param connections the maximum number of concurrent connections
+ * @param streams the number of streams in a scope up to which the principal may create streams there
  */
 public record Quota(long in, long out, long connections, long streams) {
     public static final Quota UNLIMITED = new Quota(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE);

@@ -11,9 +11,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The quotas of a file, one principal in each line: {@code user: in=20MB/s out=50MB/s connections=100 streams=1000}. What a line
- * leaves out is not limited. {@code *} is everybody who has no line, and {@code token:NAME} somebody with an access token. Lines
- * that begin with {@code #} are comments.
+ * The parsed contents of a quotas file, with one principal per line:
+ * {@code user: in=20MB/s out=50MB/s connections=100 streams=1000}. Omitted limits are unlimited. {@code *} is the
+ * default for unlisted principals, and {@code token:NAME} identifies the bearer of an access token. Lines starting with
+ * {@code #} are comments.
  */
 final class Quotas {
     private static final String OTHERS = "*";
@@ -26,7 +27,7 @@ final class Quotas {
         this.byName = byName;
     }
 
-    /** @throws IOException if a line cannot be understood */
+    /** @throws IOException if a line is malformed */
     static Quotas parse(byte[] file) throws IOException {
         Map<String, Quota> byName = new HashMap<>();
         List<String> lines = new String(file, StandardCharsets.UTF_8).lines().toList();
@@ -35,7 +36,10 @@ final class Quotas {
             if (!line.isEmpty() && !line.startsWith("#")) {
                 int colon = line.lastIndexOf(':');
                 if (colon < 1) {
-                    throw mistake(i, "a quota is written user: in=20MB/s out=50MB/s connections=100 streams=1000");
+                    throw mistake(
+                            i,
+                            "malformed quota, expected a line such as \"user: in=20MB/s out=50MB/s"
+                                    + " connections=100 streams=1000\"");
                 }
                 byName.put(
                         line.substring(0, colon).strip(),
@@ -58,7 +62,9 @@ final class Quotas {
                 case "out" -> out = rate(line, value);
                 case "connections" -> connections = number(line, value);
                 case "streams" -> streams = number(line, value);
-                default -> throw mistake(line, "\"" + limit + "\" is none of in=, out=, connections= and streams=");
+                default ->
+                    throw mistake(
+                            line, "unknown limit \"" + limit + "\", expected in=, out=, connections= or streams=");
             }
         }
         return new Quota(in, out, connections, streams);
@@ -67,7 +73,7 @@ final class Quotas {
     private static long rate(int line, String text) throws IOException {
         Matcher matcher = RATE.matcher(text.toUpperCase(Locale.ROOT));
         if (!matcher.matches() || Long.parseLong(matcher.group(1)) == 0) {
-            throw mistake(line, "\"" + text + "\" is no rate such as 500kB/s, 20MB/s or 1GiB/s");
+            throw mistake(line, "invalid rate \"" + text + "\", expected a value such as 500kB/s, 20MB/s or 1GiB/s");
         }
         long unit = matcher.group(3).isEmpty() ? 1000 : 1024;
         long rate = Long.parseLong(matcher.group(1));
@@ -79,7 +85,7 @@ final class Quotas {
 
     private static long number(int line, String text) throws IOException {
         if (!NUMBER.matcher(text).matches()) {
-            throw mistake(line, "\"" + text + "\" is no number");
+            throw mistake(line, "invalid number \"" + text + "\"");
         }
         return Long.parseLong(text);
     }
@@ -88,7 +94,7 @@ final class Quotas {
         return new IOException("line " + (line + 1) + ": " + what);
     }
 
-    /** @param principal as {@link Principal#id} has it */
+    /** @param principal the ID from {@link Principal#id} */
     Quota of(String principal) {
         if (principal.equals(Principal.NODE)) {
             return Quota.UNLIMITED;

@@ -1,15 +1,15 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.security;
 
-/** Somebody could not log in. The message may be told to him: it says no more than he may know. */
+/** Thrown when authentication fails. The message is safe to return to the client. */
 public final class RefusedException extends Exception {
     private static final long serialVersionUID = 1;
 
-    /** Why. */
+    /** The reason for the failure. */
     public enum Reason {
-        /** Credentials are missing or wrong. Another try with the same ones has the same outcome. */
+        /** The credentials are missing or invalid. Not retriable with the same credentials. */
         CREDENTIALS,
-        /** Too many log in now, or an identity provider does not answer: another try later may work. */
+        /** Too many logins are in progress, or the identity provider is unavailable. Retriable. */
         BUSY
     }
 
@@ -31,8 +31,8 @@ public final class RefusedException extends Exception {
     }
 
     /**
-     * As whom he wanted to log in, for the audit trail: that of {@link Access#NOBODY} if there is no such user. Some type their
-     * password where their name belongs.
+     * Returns the claimed principal ID for the audit trail. Unknown users are reported as {@link Access#NOBODY},
+     * because users sometimes type their password into the username field.
      */
     public String user() {
         return user;

@@ -4,23 +4,23 @@ package io.headrace.security;
 import io.headrace.codecs.name.Names;
 
 /**
- * What a permission is about, named as Pravega 0.13 names it.
+ * A protected resource, named as in Pravega 0.13.
  *
- * @param name such as {@code prn::/scope:plant/stream:raw}
+ * @param name the resource name, such as {@code prn::/scope:plant/stream:raw}
  */
 public record Resource(String name) {
-    /** All scopes: who may change it may create and delete them. */
+    /** The root resource. Update permission on it allows creating and deleting scopes. */
     public static final Resource ROOT = new Resource("prn::/");
 
-    /** The accounts of all users. Who may change them can give himself any permission, so {@link #ROOT} is not enough. */
+    /** All user accounts. Separate from {@link #ROOT} because editing accounts allows granting any permission. */
     public static final Resource ACCOUNTS = new Resource("prn::/accounts");
 
-    /** A scope, and the lists of what is in it. */
+    /** Returns the resource for a scope, which also covers listing its contents. */
     public static Resource scope(String scope) {
         return new Resource("prn::/scope:" + scope);
     }
 
-    /** A stream with its segments, transactions and settings. */
+    /** Returns the resource for a stream, including its segments, transactions and configuration. */
     public static Resource stream(String scope, String stream) {
         return new Resource("prn::/scope:" + scope + "/stream:" + stream);
     }
@@ -33,14 +33,16 @@ public record Resource(String name) {
         return new Resource("prn::/scope:" + scope + "/key-value-table:" + table);
     }
 
-    /** A user's account. Nobody is granted anything on it: {@link #ACCOUNTS} stands for all of them. */
+    /**
+     * Returns the resource for a single account. Permissions are granted on {@link #ACCOUNTS}, never on this resource.
+     */
     public static Resource account(String user) {
         return new Resource(AccessControl.USER + user);
     }
 
     /**
-     * What a stream serves. An internal stream stands for what it belongs to: that with the state of a reader group for the
-     * group, that with the watermarks of a stream for this stream. Any other stands for itself.
+     * Returns the resource that governs access to a stream: the reader group for a group's state stream, the parent
+     * stream for a mark stream, and otherwise the stream itself.
      */
     public static Resource servedBy(String scope, String stream) {
         if (Names.isReaderGroupStream(stream)) {
@@ -54,9 +56,9 @@ public record Resource(String name) {
     }
 
     /**
-     * What segments belong to: a table, or what their stream serves.
+     * Returns the resource that governs access to the segments of a table or stream.
      *
-     * @param stream as it stands in the names of the segments
+     * @param stream the stream name as it appears in segment names
      */
     public static Resource ofSegments(String scope, String stream) {
         String suffix = Names.tableStream("");

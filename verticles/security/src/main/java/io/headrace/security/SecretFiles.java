@@ -16,27 +16,29 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
 
-/** Writes files that only their owner may read. */
+/** Writes files that contain secrets, with restricted permissions. */
 public final class SecretFiles {
     private SecretFiles() {}
 
     /**
-     * Replaces a file as a whole, or creates it: whoever reads it sees all of the former bytes or all of these, also after a
-     * crash. It keeps its owner, and a new one gets that of its folder, if this user may give files away: else what root writes for a
-     * service would be closed to that. Only the owner may read it, and the group if it could while others could not.
+     * Atomically creates or replaces a file. Readers see either the old or the new contents, even after a crash.
+     *
+     * <p>If the process may change ownership, an existing file keeps its owner and a new file inherits the directory's,
+     * so that a service can read files written by root. The file is readable only by its owner, and by its group if it
+     * was group-readable but not world-readable before.
      */
     public static void replace(Path path, byte[] bytes) throws IOException {
         write(path, bytes, true);
     }
 
-    /** The same for a file that stays this user's, whoever has its folder or had its name. */
+    /** Like {@link #replace}, but the file is always owned by the current user. */
     static void replaceAsOwn(Path path, byte[] bytes) throws IOException {
         write(path, bytes, false);
     }
 
     private static void write(Path path, byte[] bytes, boolean givesAway) throws IOException {
         Path folder = Objects.requireNonNull(path.toAbsolutePath().getParent());
-        // Files that Java makes as temporary ones are readable by the owner alone.
+        // Java creates temporary files with owner-only permissions.
         Path written = Files.createTempFile(folder, "." + path.getFileName(), ".new");
         try {
             try (FileChannel channel = FileChannel.open(written, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
@@ -71,7 +73,7 @@ public final class SecretFiles {
             }
             view.setOwner(wanted.owner());
         } catch (FileSystemException e) {
-            // Only root may: it stays the file of whoever has written it.
+            // Only root can change ownership, so the file stays owned by the current user.
         }
     }
 }

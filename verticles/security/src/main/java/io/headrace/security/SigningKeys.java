@@ -11,13 +11,13 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * The keys that sign tokens, one in each line of a file. The first signs, and all of them are accepted, so that tokens of the
- * former key count until they expire. A key is the bytes of its line as they are, as with Pravega's controllers.
+ * The token signing keys, stored one per line. The first key signs and all keys verify, so tokens signed with the
+ * previous key remain valid until they expire. As in Pravega's controller, a key is the raw bytes of its line.
  *
- * @param keys the newest first; at least one
+ * @param keys the keys, newest first; never empty
  */
 record SigningKeys(List<byte[]> keys) {
-    /** What HS512 needs at least. */
+    /** Minimum key length for HS512. */
     private static final int MIN_BYTES = 64;
 
     private static final int MOST = 2;
@@ -26,23 +26,23 @@ record SigningKeys(List<byte[]> keys) {
         keys = List.copyOf(keys);
     }
 
-    /** @throws IOException if there is none, or one is too short */
+    /** @throws IOException if the file has no key, or a key is too short */
     static SigningKeys parse(byte[] file) throws IOException {
         List<byte[]> keys = new ArrayList<>();
         for (String line : lines(file)) {
             byte[] key = line.getBytes(StandardCharsets.UTF_8);
             if (key.length < MIN_BYTES) {
-                throw new IOException("a key has " + key.length + " characters, and needs at least " + MIN_BYTES);
+                throw new IOException("signing key must have at least " + MIN_BYTES + " characters, got " + key.length);
             }
             keys.add(key);
         }
         if (keys.isEmpty()) {
-            throw new IOException("there is no key in it");
+            throw new IOException("no signing key found");
         }
         return new SigningKeys(keys);
     }
 
-    /** Puts a new random key in front, and keeps the one before it. Makes the file if there is none. */
+    /** Prepends a new random key and retains the previous one. Creates the file if it does not exist. */
     static void rotate(Path path) throws IOException {
         byte[] random = new byte[MIN_BYTES];
         new SecureRandom().nextBytes(random);
@@ -65,7 +65,7 @@ record SigningKeys(List<byte[]> keys) {
         return keys.get(0);
     }
 
-    /** Says nothing, so that no log can. */
+    /** Redacted to keep the keys out of logs. */
     @Override
     public String toString() {
         return keys.size() + " keys";

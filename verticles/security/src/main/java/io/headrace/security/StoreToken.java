@@ -4,28 +4,28 @@ package io.headrace.security;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** What a token lets its bearer do at segment stores. */
+/** A parsed delegation token, which authorizes requests to segment stores. */
 public final class StoreToken {
-    /** Allows everything, for as long as nobody is asked who he is. */
+    /** Allows all requests. Used when security is disabled. */
     static final StoreToken ANY = new StoreToken(
             List.of(new Entry(Entry.ALL, Level.READ_UPDATE, () -> Level.READ_UPDATE)),
             Long.MAX_VALUE,
             Access.ANYBODY.id());
 
-    /** What becomes of a request. */
+    /** The result of an authorization check. */
     public enum Verdict {
         ALLOWED,
-        /** The token allowed it once: with a new one it may go on. */
+        /** The token no longer allows the request; the client should retry with a new token. */
         RENEW,
         REFUSED
     }
 
     /**
-     * A level for some segments.
+     * An access level on a set of segments.
      *
-     * @param name of a segment, or what stands before a slash in the names of several, or {@link #ALL}
-     * @param level when the token was issued
-     * @param present what the bearer may do now
+     * @param name a segment name, a name prefix up to a slash, or {@link #ALL}
+     * @param level the level when the token was issued
+     * @param present supplies the bearer's current level
      */
     record Entry(String name, Level level, Supplier<Level> present) {
         static final String ALL = "*";
@@ -46,9 +46,9 @@ public final class StoreToken {
     private final String bearer;
 
     /**
-     * One that allows something.
+     * Creates a valid token.
      *
-     * @param expiresMillis since 1970; {@link Long#MAX_VALUE} if it does not expire
+     * @param expiresMillis the expiry time in epoch milliseconds, or {@link Long#MAX_VALUE} for no expiry
      * @param bearer see {@link #bearer()}
      */
     StoreToken(List<Entry> entries, long expiresMillis, String bearer) {
@@ -63,7 +63,7 @@ public final class StoreToken {
         this.bearer = bearer;
     }
 
-    /** One that allows nothing. */
+    /** Creates a token that grants no access. */
     static StoreToken invalid(InvalidTokenException cause) {
         return new StoreToken(
                 List.of(),
@@ -73,21 +73,21 @@ public final class StoreToken {
                 Access.NOBODY.id());
     }
 
-    /** Who it was issued to, as {@link Principal#id} has it. */
+    /** Returns the {@link Principal#id} of the principal that the token was issued to. */
     public String bearer() {
         return bearer;
     }
 
-    /** Why it allows nothing whatever is asked; empty if it may allow something. */
+    /** Returns the reason why the token is invalid, or an empty string if it is valid. */
     public String problem() {
         return problem;
     }
 
     /**
-     * Decides about a request.
+     * Authorizes a request.
      *
-     * @param segment that it is about
-     * @param nowMillis since 1970
+     * @param segment the name of the target segment
+     * @param nowMillis the current time in epoch milliseconds
      */
     public Verdict check(String segment, Level needed, long nowMillis) {
         boolean wasAllowed = false;
@@ -102,7 +102,7 @@ public final class StoreToken {
         return wasAllowed ? Verdict.RENEW : otherwise;
     }
 
-    /** What it allows now for a segment. */
+    /** Returns the level that this token currently grants on a segment. */
     public Level levelOf(String segment, long nowMillis) {
         if (check(segment, Level.READ_UPDATE, nowMillis) == Verdict.ALLOWED) {
             return Level.READ_UPDATE;
@@ -111,9 +111,9 @@ public final class StoreToken {
     }
 
     /**
-     * Decides about a request that only the processes of the cluster, and its administrators' tools, may make.
+     * Authorizes a request that is restricted to cluster processes and admin tools.
      *
-     * @param nowMillis since 1970
+     * @param nowMillis the current time in epoch milliseconds
      */
     public Verdict checkCluster(long nowMillis) {
         return check("", Level.READ_UPDATE, nowMillis);

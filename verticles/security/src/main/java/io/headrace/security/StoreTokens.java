@@ -19,9 +19,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Issues and reads the tokens that clients take from a controller to segment stores (delegation tokens), as Pravega 0.13 does:
- * a JWT with HS512, in which the name of a claim is a resource and its value a level. Two more claims say who got the token and by
- * which login, so that a store can see what he may do now.
+ * Issues and verifies the delegation tokens that clients obtain from a controller and present to segment stores. As in
+ * Pravega 0.13, a token is an HS512 JWT whose claims map resources to levels. Two additional claims identify the
+ * principal and login version, so that a segment store can check the bearer's current permissions.
  */
 final class StoreTokens {
     private static final String SUBJECT = "segmentstoreresource";
@@ -33,7 +33,7 @@ final class StoreTokens {
     private static final long NODE_LIFE_MILLIS = 60_000;
     private static final JWSHeader HEADER = new JWSHeader(JWSAlgorithm.HS512);
 
-    /** By which the clocks of servers may differ. */
+    /** Tolerated clock skew between servers. */
     private static final long LEEWAY_MILLIS = 5_000;
 
     private final Supplier<SigningKeys> keys;
@@ -41,14 +41,17 @@ final class StoreTokens {
     private final Level readersNeed;
     private final Bearers bearers;
 
-    /** Finds whoever has got a token. */
+    /** Resolves the bearer of a token. */
     interface Bearers {
-        /** Finds him by his {@link Principal#id}, and his {@link Principal#loginVersion} at that time, or null. */
+        /**
+         * Returns the principal for an {@link Principal#id} and the {@link Principal#loginVersion} at issue time, which
+         * may be null.
+         */
         Principal find(String id, @Nullable String loginVersion);
     }
 
     /**
-     * @param life of a token; more than 5 s, or clients ask for a new one with each request
+     * @param life the token TTL; must exceed 5 s, or clients fetch a new token for every request
      * @param readersNeed see {@link Access#readersNeed}
      */
     StoreTokens(Supplier<SigningKeys> keys, Duration life, Level readersNeed, Bearers bearers) {
@@ -59,10 +62,10 @@ final class StoreTokens {
     }
 
     /**
-     * Issues a token, which expires with the credentials of whom it is for at the latest.
+     * Issues a token that expires no later than the principal's credentials.
      *
-     * @param by who gets it
-     * @param levels what it allows, by streams; the levels are his
+     * @param by the principal to issue the token to
+     * @param levels the level to grant on each stream; the principal must hold these levels
      */
     String issue(Principal by, Map<Resource, Level> levels, long nowMillis) {
         JWTClaimsSet.Builder claims = new JWTClaimsSet.Builder()
@@ -76,7 +79,7 @@ final class StoreTokens {
             claims.claim(LOGIN, loginVersion);
         }
         levels.forEach((resource, level) -> {
-            // The rules may have changed since the level was looked up, and the token names the new ones.
+            // Recheck the level: the rules may have changed since the lookup, and the token carries the new version.
             if (present(by, segments(resource.name()), level).get().allows(level)) {
                 claims.claim(resource.name(), level.name());
             }
@@ -85,30 +88,30 @@ final class StoreTokens {
     }
 
     /**
-     * Reads a token; it may have expired.
+     * Parses a token and verifies its signature, but not its expiry.
      *
-     * @throws InvalidTokenException if it is none, or was not signed by one of the keys
+     * @throws InvalidTokenException if the token is malformed or not signed with a current key
      */
     StoreToken read(String text) throws InvalidTokenException {
         if (text.isEmpty()) {
             throw new InvalidTokenException(
-                    "there is no token: the client has no credentials, or got none accepted", false);
+                    "token is missing: the client has no credentials, or they were rejected", false);
         }
         JWTClaimsSet claims = claims(text);
         if (!SUBJECT.equals(claims.getSubject()) || !claims.getAudience().contains(AUDIENCE)) {
-            throw new InvalidTokenException("the token is not for segment stores", false);
+            throw new InvalidTokenException("token is not intended for segment stores", false);
         }
         try {
             return of(claims);
         } catch (ParseException e) {
-            throw new InvalidTokenException("the token is damaged", false);
+            throw new InvalidTokenException("token is malformed", false);
         }
     }
 
     /**
-     * Issues a token with which a process of the cluster logs in to its controllers.
+     * Issues a token that authenticates a cluster process to the controllers.
      *
-     * @param nowMillis since 1970
+     * @param nowMillis the current time in epoch milliseconds
      */
     String issueForNode(long nowMillis) {
         return sign(new JWTClaimsSet.Builder()
@@ -119,15 +122,15 @@ final class StoreTokens {
     }
 
     /**
-     * When a token with which a process of the cluster logs in expires, since 1970.
+     * Returns the expiry time of a node token, in epoch milliseconds.
      *
-     * @throws InvalidTokenException if it is not one
+     * @throws InvalidTokenException if the text is not a valid node token
      */
     long expiryOfNode(String text) throws InvalidTokenException {
         JWTClaimsSet claims = claims(text);
         Date expires = claims.getExpirationTime();
         if (!NODE.equals(claims.getSubject()) || !claims.getAudience().contains(CONTROLLER) || expires == null) {
-            throw new InvalidTokenException("the token is not for controllers", false);
+            throw new InvalidTokenException("token is not intended for controllers", false);
         }
         return expires.toInstant().toEpochMilli() + LEEWAY_MILLIS;
     }
@@ -137,7 +140,7 @@ final class StoreTokens {
         try {
             token.sign(new MACSigner(keys.get().newest()));
         } catch (JOSEException e) {
-            throw new IllegalStateException("a token could not be signed", e);
+            throw new IllegalStateException("failed to sign token", e);
         }
         return token.serialize();
     }
@@ -146,11 +149,11 @@ final class StoreTokens {
         try {
             SignedJWT token = SignedJWT.parse(text);
             if (!JWSAlgorithm.HS512.equals(token.getHeader().getAlgorithm()) || !isSigned(token)) {
-                throw new InvalidTokenException("the token is not signed with a key of this server", true);
+                throw new InvalidTokenException("token is not signed with any of this server's keys", true);
             }
             return token.getJWTClaimsSet();
         } catch (ParseException | JOSEException e) {
-            throw new InvalidTokenException("the token is damaged", false);
+            throw new InvalidTokenException("token is malformed", false);
         }
     }
 
@@ -181,7 +184,7 @@ final class StoreTokens {
                 bearer == null ? Access.NOBODY.id() : bearer.id());
     }
 
-    /** Tokens that others have signed with the same key do not say whose they are, and keep what they have. */
+    /** Tokens from other issuers that share the signing key have no bearer claim, so they keep their original level. */
     private Supplier<Level> present(@Nullable Principal bearer, String segments, Level level) {
         int slash = segments.indexOf('/');
         if (bearer == null || slash < 0) {
@@ -201,14 +204,14 @@ final class StoreTokens {
         return null;
     }
 
-    /** As stores of Pravega 0.13 make the beginning of segments' names of that of a resource. */
+    /** Converts a resource name to a segment name prefix, as the Pravega 0.13 segment store does. */
     private static String segments(String resource) {
         return resource.replace("prn::", "").replace("/scope:", "").replace("stream:", "");
     }
 
     /**
-     * Clients decode a token with another alphabet of Base64 than it was encoded with. Both agree if it is ASCII without a few
-     * characters.
+     * Escapes a claim value. Clients decode tokens with a different Base64 alphabet than the encoder uses; the
+     * alphabets agree only for ASCII text without certain characters.
      */
     private static String plain(String text) {
         StringBuilder plain = new StringBuilder();

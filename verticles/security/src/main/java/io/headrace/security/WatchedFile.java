@@ -9,21 +9,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A small file whose content may change while the server runs. What was read last counts until something else can be read:
- * a damaged file leaves everything as it was, and is reported.
+ * A small file that is reloaded while the server runs. If a new version is malformed, the error is logged and the
+ * previous content stays in effect.
  *
- * <p>{@link #look} is for one thread, {@link #content} for all.
+ * <p>{@link #look} must be called from a single thread; {@link #content} is thread-safe.
  */
 public final class WatchedFile<T> {
     private static final Logger LOG = LoggerFactory.getLogger(WatchedFile.class);
 
-    /** Makes something of the bytes of a file. */
+    /** A parser for file contents. */
     @FunctionalInterface
     public interface Parser<T> {
         /**
-         * Makes it.
+         * Parses the contents.
          *
-         * @throws IOException if they are damaged; the message says how, and nothing secret
+         * @throws IOException if they are malformed; the message must not contain secrets
          */
         T parse(byte[] bytes) throws IOException;
     }
@@ -33,18 +33,18 @@ public final class WatchedFile<T> {
     private final boolean mayBeMissing;
     private volatile T content;
 
-    /** Of which {@link #content} was made, or which were found to be damaged. */
+    /** The bytes last passed to the parser, whether or not parsing succeeded. */
     private byte[] known;
 
-    /** What was there at the last look. */
+    /** The bytes read by the previous poll. */
     private byte[] seen;
 
     private String problem = "";
 
     /**
-     * Reads it for the first time.
+     * Loads the file.
      *
-     * @throws IOException if it cannot be read, or is damaged; the message names it
+     * @throws IOException if the file is unreadable or malformed; the message includes the path
      */
     public WatchedFile(Path path, Parser<T> parser) throws IOException {
         this(path, parser, false);
@@ -64,9 +64,9 @@ public final class WatchedFile<T> {
     }
 
     /**
-     * As the constructor, for a file that is taken to be empty while there is none.
+     * Loads a file that is treated as empty while it does not exist.
      *
-     * @throws IOException if it cannot be read, or is damaged; the message names it
+     * @throws IOException if the file is unreadable or malformed; the message includes the path
      */
     public static <T> WatchedFile<T> ofAny(Path path, Parser<T> parser) throws IOException {
         return new WatchedFile<>(path, parser, true);
@@ -85,10 +85,10 @@ public final class WatchedFile<T> {
     }
 
     /**
-     * Takes over what has changed, if it is the same as at the last look: somebody may just be writing it. To be called about
-     * once a second.
+     * Reloads the file if it has changed. A change must be seen by two consecutive polls, to avoid loading a partially
+     * written file. Call about once a second.
      *
-     * @return whether the content is another one now
+     * @return whether the content was replaced
      */
     public boolean look() {
         try {
@@ -101,13 +101,13 @@ public final class WatchedFile<T> {
             known = now;
             content = parser.parse(now);
             problem = "";
-            LOG.info("{} has changed, and counts from now on", path);
+            LOG.info("Reloaded {}", path);
             return true;
         } catch (IOException e) {
             String message = String.valueOf(e.getMessage());
             if (!message.equals(problem)) {
                 problem = message;
-                LOG.error("{} has changed, but what was there before still counts: {}", path, message);
+                LOG.error("Failed to reload {}, keeping the previous version: {}", path, message);
             }
             return false;
         }

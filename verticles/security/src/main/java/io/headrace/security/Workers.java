@@ -13,7 +13,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** A few threads for what takes long, with room for a bounded number of tasks. */
+/** A small thread pool with a bounded queue, for slow tasks. */
 final class Workers implements AutoCloseable {
     private static final int WAITING = 1000;
     private static final int WAITING_FOR_ONE = 100;
@@ -21,7 +21,7 @@ final class Workers implements AutoCloseable {
 
     private final ThreadPoolExecutor threads;
 
-    /** Tasks by the name that they are for; the first name's turn is next. Guarded by itself. */
+    /** Queued tasks by name, in round-robin order. Guarded by its own monitor. */
     private final Map<String, Queue<Runnable>> waiting = new LinkedHashMap<>();
 
     Workers(String name, int count) {
@@ -40,12 +40,15 @@ final class Workers implements AutoCloseable {
         threads.allowCoreThreadTimeOut(true);
     }
 
-    /** Runs a task; the result fails with a {@link RefusedException} if too many wait already. */
+    /** Submits a task. The result fails with {@link RefusedException} if the queue is full. */
     <T> CompletionStage<T> run(Callable<T> task) {
         return run("", WAITING, task);
     }
 
-    /** The same for tasks that take turns by a name: so a flood of them for one does not keep the others waiting. */
+    /**
+     * Submits a task that is scheduled round-robin by name, so that a flood of tasks for one name cannot starve the
+     * others.
+     */
     <T> CompletionStage<T> run(String name, Callable<T> task) {
         return run(name, WAITING_FOR_ONE, task);
     }
@@ -62,8 +65,8 @@ final class Workers implements AutoCloseable {
         if (isAdded) {
             threads.execute(() -> next().run());
         } else {
-            result.completeExceptionally(new RefusedException(
-                    RefusedException.Reason.BUSY, "too many are logging in at the moment: try again"));
+            result.completeExceptionally(
+                    new RefusedException(RefusedException.Reason.BUSY, "too many concurrent logins; retry later"));
         }
         return result;
     }

@@ -113,7 +113,7 @@ final class AccessControlTest {
                 "Node x.y.z")) {
             assertRefused(() -> logIn(wrong), "Authentication failed");
         }
-        assertRefused(() -> access.logIn(null).toCompletableFuture().get(), "the client has sent none");
+        assertRefused(() -> access.logIn(null).toCompletableFuture().get(), "the client sent no credentials");
     }
 
     @Test
@@ -136,7 +136,7 @@ final class AccessControlTest {
         assertThat(logInCertified(basic("anna:a:\u00e4"), "bob").id()).isEqualTo("user:anna");
         assertRefused(() -> logInCertified(basic("anna:b"), "anna"), "Authentication failed");
         assertRefused(() -> logInCertified(null, "bob"), "Authentication failed");
-        assertRefused(() -> logInCertified(null, null), "the client has sent none");
+        assertRefused(() -> logInCertified(null, null), "the client sent no credentials");
     }
 
     private Principal logInCertified(@Nullable String authorization, @Nullable String certified) throws Exception {
@@ -158,7 +158,9 @@ final class AccessControlTest {
         assertThat(check(token)).isEqualTo(StoreToken.Verdict.ALLOWED);
         write("anna", "new", "prn::/,READ");
         access.look();
-        assertThat(anna.levelOf(SCOPE)).as("it may be half written").isEqualTo(Level.READ);
+        assertThat(anna.levelOf(SCOPE))
+                .as("level after one poll, when the file may be partially written")
+                .isEqualTo(Level.READ);
         access.look();
         assertThat(anna.levelOf(SCOPE)).isEqualTo(Level.NONE);
         assertThat(check(token)).isEqualTo(StoreToken.Verdict.RENEW);
@@ -200,7 +202,7 @@ final class AccessControlTest {
                         "changeFile " + keys);
     }
 
-    /** Who has typed his password in the wrong place must not find it in the audit. */
+    /** A password typed into the username field must not appear in the audit trail. */
     @Test
     void onlyNamesOfUsersAreToldWhenALoginFails() {
         Map.of("anna:b", "user:anna", "secret:b", "nobody", "secret", "nobody")
@@ -210,7 +212,7 @@ final class AccessControlTest {
                                 .isEqualTo(user)));
     }
 
-    /** Each takes some tenths of a second of a few threads, so most wait, and the rest is refused. */
+    /** Each check occupies one of a few threads for hundreds of milliseconds, so attempts queue up or are rejected. */
     @Test
     void aFloodOfWrongPasswordsDelaysNobodyWhoHasLoggedIn() throws Exception {
         String anna = basic("anna:a:\u00e4");
@@ -220,7 +222,7 @@ final class AccessControlTest {
                 .toList();
         assertThat(access.logIn(anna)).isCompleted();
         assertThat(flood).noneMatch(login -> login.isDone() && !login.isCompletedExceptionally());
-        assertRefused(() -> flood.get(flood.size() - 1).get(), "too many are logging in at the moment: try again");
+        assertRefused(() -> flood.get(flood.size() - 1).get(), "too many concurrent logins; retry later");
     }
 
     private StoreToken.Verdict check(String token) {
@@ -293,15 +295,16 @@ final class AccessControlTest {
     void aClockThatIsAMinuteOffIsNamed() throws Exception {
         long now = System.currentTimeMillis();
         assertRefused(
-                () -> logIn(bearer(claims().expirationTime(date(now - 60_000)).build())), "has expired: get a new one");
+                () -> logIn(bearer(claims().expirationTime(date(now - 60_000)).build())),
+                "has expired (exp); obtain a new token");
         JWTClaimsSet early = claims().notBeforeTime(date(now + 60_000))
                 .expirationTime(date(now + 600_000))
                 .build();
-        assertRefused(() -> logIn(bearer(early)), "does not count yet: compare the clocks");
+        assertRefused(() -> logIn(bearer(early)), "is not yet valid (nbf); check for clock skew");
         SigningKeys known = SigningKeys.parse(Files.readAllBytes(keys));
         String late = new StoreTokens(() -> known, Duration.ofMinutes(10), Level.READ, (id, version) -> Access.NOBODY)
                 .issueForNode(now - 70_000);
-        assertRefused(() -> logIn("Node " + late), "compare the clocks of the nodes");
+        assertRefused(() -> logIn("Node " + late), "check for clock skew between the nodes");
     }
 
     private static JWTClaimsSet.Builder claims() {

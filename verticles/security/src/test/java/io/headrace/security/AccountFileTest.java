@@ -16,7 +16,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 final class AccountFileTest {
-    /** Made with Python's hashlib: 1,000 iterations over the bytes 0 to 31. */
+    /** Generated with Python's hashlib: 1,000 iterations, with bytes 0 to 31 as the salt. */
     private static final String HASH =
             "313030303a303030313032303330343035303630373038303930613062306330643065306631303131313231333134313531"
                     + "363137313831393161316231633164316531663a333939623862653738323563376465636133313830303133613731343566"
@@ -56,7 +56,7 @@ final class AccountFileTest {
                 .isEqualTo("rw-------");
     }
 
-    /** As with sudo: the service would go on with the former accounts, and not start again. */
+    /** Otherwise, after an edit with sudo, the service would keep the previous accounts and fail to restart. */
     @Test
     @EnabledIfSystemProperty(named = "user.name", matches = "root")
     void whatRootChangesStaysReadableForTheService() throws IOException {
@@ -102,11 +102,11 @@ final class AccountFileTest {
     @Test
     void whatCannotBeIsRefusedWithAReason() throws IOException {
         file.add("anna", "secret");
-        assertThatThrownBy(() -> file.add("anna", "x")).hasMessage("there is a user anna already");
-        assertThatThrownBy(() -> file.add("an:na", "x")).hasMessageContaining("no colon");
+        assertThatThrownBy(() -> file.add("anna", "x")).hasMessage("user anna already exists");
+        assertThatThrownBy(() -> file.add("an:na", "x")).hasMessageContaining("must not be blank, contain ':'");
         assertThatThrownBy(() -> file.add("a\nb", "x")).isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> file.add("bob", "")).hasMessage("the password is empty");
-        assertThatThrownBy(() -> file.remove("bob")).hasMessage("there is no user bob");
+        assertThatThrownBy(() -> file.add("bob", "")).hasMessage("password must not be empty");
+        assertThatThrownBy(() -> file.remove("bob")).hasMessage("user bob does not exist");
         assertThatThrownBy(() -> file.grant("anna", "scope:s", Level.READ)).hasMessageContaining("prn::/scope:plant");
         assertThatThrownBy(() -> file.revoke("anna", "prn::/"))
                 .hasMessageContaining("anna has no permission for prn::/");
@@ -126,9 +126,10 @@ final class AccountFileTest {
         assertThat(accounts.all()).extracting(Account::name).containsExactly("anna", "dora");
         assertThat(accounts.mistakes())
                 .containsExactly(
-                        "line 2: \"prn::/scope:s,ALL\" has no level: write ,READ or ,READ_UPDATE behind the resource",
-                        "line 4: bob cannot log in, because the password's hash is damaged",
-                        "line 5: there is no account in it: that is user:hash:permissions");
+                        "line 2: \"prn::/scope:s,ALL\" has no valid level; append ,READ or ,READ_UPDATE"
+                                + " to the resource",
+                        "line 4: bob cannot log in: password hash is malformed",
+                        "line 5: malformed account, expected user:hash:permissions");
     }
 
     @Test

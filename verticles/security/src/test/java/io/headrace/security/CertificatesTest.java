@@ -46,7 +46,7 @@ final class CertificatesTest {
         Certificates.in(folder, NAMES, Instant.now().plus(Duration.ofDays(700)));
         assertThat(certificate).hasBinaryContent(before);
         assertThatThrownBy(() -> Certificates.in(folder, NAMES, Instant.now().plus(Duration.ofDays(800))))
-                .hasMessageContaining("authority.p12, is missing");
+                .hasMessageContaining("authority.p12 is missing");
     }
 
     @Test

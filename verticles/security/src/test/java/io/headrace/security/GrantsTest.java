@@ -13,7 +13,7 @@ final class GrantsTest {
     private static final Resource SCOPE = Resource.scope("s");
     private static final Resource STREAM = Resource.stream("s", "t");
 
-    /** The columns: all scopes, the scope s, in it a stream, a reader group and a table, another scope and a stream in it. */
+    /** Columns: root; scope s; a stream, a reader group and a table in s; scope u; a stream in u. */
     @ParameterizedTest
     @CsvSource({
         "prn::*, +++++++",
@@ -55,7 +55,7 @@ final class GrantsTest {
         List<String> mistakes = new ArrayList<>();
         Grants grants = Grants.parse("*,READ_UPDATE; prn::/ ,read;; prn::/scope:s , READ ;prn::/scope:u", mistakes);
         assertThat(grants).hasToString("prn::/scope:s,READ");
-        assertThat(mistakes).hasSize(3).last().asString().contains("\"prn::/scope:u\" has no level");
+        assertThat(mistakes).hasSize(3).last().asString().contains("\"prn::/scope:u\" has no valid level");
     }
 
     @Test

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A provider that is slow, or away. */
+/** Tests authentication against a slow or unavailable identity provider. */
 @Timeout(60)
 final class IdentityProviderTest {
     private static final String ISSUER = "https://id.example.org";
@@ -107,7 +107,7 @@ final class IdentityProviderTest {
                         .isEqualTo(reason));
     }
 
-    /** Nobody can say yet whether the token is right, however often it comes. */
+    /** Without keys the token cannot be verified, so every attempt must fail as retriable. */
     @Test
     void whoComesWhileNoKeysAreKnownIsToldToTryAgain() throws Exception {
         provider.close();

@@ -70,7 +70,7 @@ final class StoreTokensTest {
         assertThat(token.check("s/t/0", Level.READ, NOW)).isEqualTo(Verdict.RENEW);
     }
 
-    /** So that readers need no more than that. */
+    /** Readers must not need more than READ on the group. */
     @Test
     void whoMayReadWithAGroupMayWriteItsState() throws Exception {
         grants.put("user:anna", Grants.parse("prn::/scope:s/reader-group:g,READ", new ArrayList<>()));
@@ -79,7 +79,7 @@ final class StoreTokensTest {
         assertThat(token.check("s/_RGg/0.#epoch.0", Level.READ_UPDATE, NOW)).isEqualTo(Verdict.ALLOWED);
     }
 
-    /** Clients decode it with the alphabet of Base64 that is not for addresses. */
+    /** Clients decode tokens with the standard Base64 alphabet, not the URL-safe one. */
     @Test
     void clientsCanReadItWhateverTheNames() throws Exception {
         for (String name : List.of("anna", "a>b?c~d", "\u00fc\u6771\u4eac \u007f\u0001%", "\ud83d\ude00")) {

@@ -24,18 +24,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends commands to partitions of one kind on other nodes and returns their replies, within a deadline. The sender of a
- * command that is lost decides whether to repeat it.
+ * Sends commands to remote partitions of one kind and returns their replies within a deadline. If a command is lost,
+ * the sender decides whether to retry it.
  *
- * <p>Each node listens on one address, which has its name. The owner of a partition is looked up in the cluster's view
- * for each attempt, so no address moves when a partition does. A command that was not executed, because the partition
- * has left the node or has no owner, waits for the next owner: a hand-over delays it and nothing else. A command whose
- * outcome is unknown is sent again only if its kind allows for that, and only a few times. The first reply
- * counts, also if it is a late one: that to a repeated command says only that there was nothing left to do.
+ * <p>Each node listens on one address that contains its ID. Every attempt looks up the partition owner in the cluster
+ * view, so addresses do not move with partitions. A command that was not executed because the partition has moved or
+ * has no owner waits for the next owner, so a handover only delays it. A command with an unknown outcome is retried a
+ * limited number of times, and only if the partition kind allows it. The first reply wins even if it is late, because
+ * the reply to a retry only reports that the work was already done.
  *
  * <pre>
- * command  version 1 · partition, 4 bytes · the command, see CommandFormat
- * reply    0 · the reply   or   1 · why it is lost, in UTF-8   or   2 · why it was not executed, in UTF-8
+ * command  version 1 · partition, 4 bytes · command, see CommandFormat
+ * reply    0 · reply   or   1 (lost) · UTF-8 reason   or   2 (not executed) · UTF-8 reason
  * </pre>
  */
 public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
@@ -47,10 +47,10 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
     private static final byte NOT_EXECUTED = 2;
     private static final int HEADER_BYTES = 1 + Integer.BYTES;
 
-    /** Memory of a command on its way, beside its own bytes. */
+    /** Memory overhead of an in-flight command, in addition to its serialized size. */
     private static final int OVERHEAD_BYTES = 512;
 
-    /** Bound on the bytes of commands on their way; above it, further commands are lost at once. */
+    /** Maximum total size of in-flight commands. Commands that exceed it are reported as lost immediately. */
     private static final long MOST_BYTES = 32L << 20;
 
     private static final long WATCH_MILLIS = 250;
@@ -58,17 +58,17 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
     private static final long LONGEST_PAUSE_MILLIS = 320;
 
     /**
-     * Deadline and retries of commands.
+     * Timeout and retry settings for commands.
      *
-     * @param deadlineMillis after which a command is lost
-     * @param attemptMillis after which the outcome of an attempt counts as unknown
-     * @param repeats how often a command whose outcome is unknown is sent again; 0 if that is not safe
+     * @param deadlineMillis the total time after which a command is reported as lost
+     * @param attemptMillis the time after which the outcome of an attempt is considered unknown
+     * @param repeats the maximum number of retries after an unknown outcome; 0 if retrying is unsafe
      */
     public record Patience(long deadlineMillis, long attemptMillis, int repeats) {
-        /** For commands that their senders repeat themselves; longer than a partition takes to recover. */
+        /** For commands that the sender retries itself. The deadline exceeds the recovery time of a partition. */
         public static final Patience ONCE = new Patience(20_000, 20_000, 0);
 
-        /** For idempotent commands: a repeated one joins the work that the first one has begun. */
+        /** For idempotent commands, where a retry joins the operation that the first attempt started. */
         public static final Patience REPEATING = new Patience(20_000, 5_000, 3);
     }
 
@@ -85,12 +85,12 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
     private final LongAdder lost = new LongAdder();
 
     /**
-     * A bus for one kind.
+     * Creates a bus for one partition kind.
      *
-     * @param kind part of the addresses
-     * @param commands the sealed interface of commands
-     * @param replies the sealed interface of replies
-     * @param nodeOf id of the node that has a partition; null if none does at present. Asked on any thread
+     * @param kind the partition kind, used in event bus addresses
+     * @param commands the sealed command interface
+     * @param replies the sealed reply interface
+     * @param nodeOf returns the ID of the node that owns a partition, or null if it has no owner; called on any thread
      */
     public CommandBus(
             Vertx vertx,
@@ -112,27 +112,27 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
         return ClusteredVertx.address(kind, node);
     }
 
-    /** The kind of its partitions, as it stands in their names. */
+    /** Returns the partition kind, as used in partition names. */
     public String kind() {
         return kind;
     }
 
-    /** Messages to other nodes, or to this one for a partition that has just come. */
+    /** Returns the number of messages sent, including those sent to this node for a newly acquired partition. */
     public long sent() {
         return sent.sum();
     }
 
-    /** How often a command had to wait for a partition that was on its way, or for another attempt. */
+    /** Returns the number of times a command was delayed by a partition move or a retry. */
     public long delayed() {
         return delayed.sum();
     }
 
-    /** Commands that were given up. */
+    /** Returns the number of commands reported as lost. */
     public long lost() {
         return lost.sum();
     }
 
-    /** Memory of the commands that are on their way, in bytes. */
+    /** Returns the memory used by in-flight commands, in bytes. */
     public long bytesUnderWay() {
         return bytes.get();
     }
@@ -166,7 +166,7 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
         };
     }
 
-    /** One command on its way. Its steps run one after the other, on any thread; a late reply may end it at any time. */
+    /** An in-flight command. Its steps run sequentially on any thread; a late reply may complete it at any time. */
     private final class Sending {
         private final int partition;
         private final ReplyTo<? super R> replyTo;
@@ -184,7 +184,7 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
 
         void begin() {
             if (bytes.addAndGet(body.length + OVERHEAD_BYTES) > MOST_BYTES) {
-                lost("too much is on its way to other nodes already");
+                lost("in-flight commands to other nodes exceed the limit of " + MOST_BYTES + " bytes");
             } else {
                 attempt();
             }
@@ -196,7 +196,7 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
             }
             String node = nodeOf.apply(partition);
             if (node == null) {
-                later("no node has " + kind + "-" + partition + " at present");
+                later("partition " + kind + "-" + partition + " currently has no owner");
                 return;
             }
             Buffer message = Buffer.buffer(HEADER_BYTES + body.length)
@@ -221,8 +221,9 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
         }
 
         /**
-         * One message on its way. The event bus does not report a message that cannot be delivered, and the node may
-         * end before it answers. So the attempt also ends when its time is over, or the partition has been elsewhere for a while.
+         * One delivery attempt. The event bus does not report undeliverable messages, and the target node may stop
+         * before it replies. An attempt therefore also ends when it times out, or shortly after the node loses the
+         * partition.
          */
         private final class Attempt {
             private final String node;
@@ -236,22 +237,22 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
                 this.watch = vertx.setPeriodic(WATCH_MILLIS, this::look);
             }
 
-            /** Runs on the timer's thread, possibly before the constructor has ended. */
+            /** Runs on the timer thread, possibly before the constructor returns. */
             private void look(long timer) {
                 if (System.nanoTime() - overNanos >= 0) {
                     if (end(timer)) {
-                        failed("node " + node + ": no answer in " + patience.attemptMillis + " ms", false);
+                        failed("node " + node + ": no reply within " + patience.attemptMillis + " ms", false);
                     }
                 } else if (node.equals(nodeOf.apply(partition))) {
                     moved = false;
                 } else if (!moved) {
-                    moved = true; // its answer may be under way
+                    moved = true; // the reply may still be in flight
                 } else if (end(timer)) {
-                    failed("node " + node + " has lost " + kind + "-" + partition + " and has not answered", false);
+                    failed("node " + node + " lost ownership of " + kind + "-" + partition + " before replying", false);
                 }
             }
 
-            /** Ends the attempt. Returns false if it had ended already. */
+            /** Completes the attempt. Returns false if it was already complete. */
             boolean end() {
                 return end(watch);
             }
@@ -272,8 +273,8 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
             try {
                 reply = replies.read(answer.getBytes(), 1, answer.length() - 1);
             } catch (IllegalArgumentException e) {
-                LOG.error("node {} has sent a reply of an unknown type", node, e);
-                lost("node " + node + " has sent a reply of an unknown type");
+                LOG.error("Received a reply of unknown type from node {}", node, e);
+                lost("received a reply of unknown type from node " + node);
                 return;
             }
             if (end()) {
@@ -310,7 +311,7 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
             }
         }
 
-        /** Returns false if it had ended already. */
+        /** Completes the command. Returns false if it was already complete. */
         private boolean end() {
             boolean ends = isOver.compareAndSet(false, true);
             if (ends) {
@@ -324,7 +325,7 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
         return cause instanceof ReplyException refused && refused.failureType() == ReplyFailure.NO_HANDLERS;
     }
 
-    /** Takes commands that other nodes send to this one, until unregistered. */
+    /** Receives commands from other nodes until the returned consumer is unregistered. */
     public MessageConsumer<Buffer> listen(String me, Partitions<C, R> here) {
         return bus.consumer(address(me), message -> received(message, here));
     }
@@ -333,21 +334,21 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
         Answer<R> answer = new Answer<>(message, replies);
         Buffer body = message.body();
         if (body.length() < HEADER_BYTES || body.getByte(0) != VERSION) {
-            answer.lost("it does not know commands of that version");
+            answer.lost("unsupported command format version");
             return;
         }
         int partition = body.getInt(1);
         HostedPartition<C, R> owner = partition < 0 || partition >= here.count() ? null : here.at(partition);
         if (owner == null) {
-            answer.notExecuted("it does not have " + kind + "-" + partition);
+            answer.notExecuted("not the owner of " + kind + "-" + partition);
             return;
         }
         C command;
         try {
             command = commands.read(body.getBytes(), HEADER_BYTES, body.length() - HEADER_BYTES);
         } catch (IllegalArgumentException e) {
-            LOG.error("another node has sent a command that is not known here", e);
-            answer.lost("it does not know that command");
+            LOG.error("Received an unknown command from another node", e);
+            answer.lost("unknown command");
             return;
         }
         owner.submit(command, answer);

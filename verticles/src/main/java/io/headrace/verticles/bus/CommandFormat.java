@@ -40,9 +40,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serialises commands and replies between nodes: CBOR (RFC 8949) of the records' components by name, with the type's
- * name where there is a choice. A node of a later version may add components, which older nodes ignore, but must leave
- * none out.
+ * Serializes commands and replies between nodes as CBOR (RFC 8949). Record components are written by name, and
+ * polymorphic values include their type name. Newer versions may add components, which older nodes ignore, but must not
+ * omit any.
  *
  * @param <T> a sealed interface
  */
@@ -70,29 +70,29 @@ final class CommandFormat<T> {
         reader = MAPPER.readerFor(type);
     }
 
-    /** @throws IllegalArgumentException if the value cannot be written, which is a bug */
+    /** @throws IllegalArgumentException if the value cannot be serialized, which indicates a bug */
     byte[] write(T value) {
         try {
             return writer.writeValueAsBytes(value);
         } catch (IOException e) {
-            throw new IllegalArgumentException("cannot write a " + value.getClass() + ": " + e.getMessage(), e);
+            throw new IllegalArgumentException("cannot serialize " + value.getClass() + ": " + e.getMessage(), e);
         }
     }
 
-    /** @throws IllegalArgumentException if the bytes are no such value */
+    /** @throws IllegalArgumentException if the bytes do not encode a value of the expected type */
     T read(byte[] bytes, int offset, int length) {
         try {
             T value = reader.readValue(bytes, offset, length);
             if (value == null) {
-                throw new IllegalArgumentException("the value is null");
+                throw new IllegalArgumentException("cannot deserialize value: unexpected null");
             }
             return value;
         } catch (IOException e) {
-            throw new IllegalArgumentException("the value cannot be read: " + e.getMessage(), e);
+            throw new IllegalArgumentException("cannot deserialize value: " + e.getMessage(), e);
         }
     }
 
-    /** Adds the name of the permitted type wherever a sealed interface is declared. */
+    /** Adds the subtype name to every value whose declared type is a sealed interface. */
     private static final class SealedTypes extends JacksonAnnotationIntrospector {
         private static final long serialVersionUID = 1L;
 
@@ -188,13 +188,13 @@ final class CommandFormat<T> {
         }
     }
 
-    /** A key is written by its {@code toString()}. */
+    /** Parses map keys, which are serialized with {@code toString()}. */
     private static final class StreamNameIn extends KeyDeserializer {
         @Override
         public Object deserializeKey(String key, DeserializationContext context) {
             int slash = key.indexOf('/');
             if (slash < 0) {
-                throw new IllegalArgumentException("\"" + key + "\" is no name of a stream");
+                throw new IllegalArgumentException("stream name must have the form scope/stream, got \"" + key + "\"");
             }
             return new StreamName(key.substring(0, slash), key.substring(slash + 1));
         }

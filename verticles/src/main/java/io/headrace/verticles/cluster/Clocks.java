@@ -4,21 +4,21 @@ package io.headrace.verticles.cluster;
 import java.time.Duration;
 
 /**
- * How far the clocks of two machines are apart. Safety does not depend on clocks; whatever goes by the clock is off by
- * as much as they differ.
+ * Evaluates the clock skew between two machines. Safety does not depend on clocks, but time-based features are off by
+ * the amount of skew.
  */
 public final class Clocks {
-    /** Larger differences are reported to operators. */
+    /** Skew above this threshold is reported to operators. */
     public static final Duration TOLERANCE = Duration.ofSeconds(5);
 
     private Clocks() {}
 
-    /** Whether a clock that is ahead, or behind if negative, is off by enough to be reported. */
+    /** Returns whether the skew is large enough to report. A negative value means that the clock is behind. */
     public static boolean differ(long aheadMillis) {
         return Math.abs(aheadMillis) > TOLERANCE.toMillis();
     }
 
-    /** Describes the difference in a message, after the name of a clock. */
+    /** Formats the skew as a message fragment that follows the name of the clock. */
     public static String difference(long aheadMillis) {
         return "is " + Math.abs(aheadMillis) / 1_000 + " s " + (aheadMillis < 0 ? "behind" : "ahead of")
                 + " ZooKeeper's";

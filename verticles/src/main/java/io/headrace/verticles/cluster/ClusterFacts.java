@@ -7,11 +7,11 @@ import io.vertx.core.json.JsonObject;
 import java.util.List;
 
 /**
- * Facts about a cluster that its first node decides for good.
+ * Immutable cluster metadata, set by the first node that starts.
  *
- * @param id tells it from others
- * @param segments which partition of segments has each slot
- * @param streams which partition of streams has each slot
+ * @param id the unique cluster ID
+ * @param segments the {@code segments} partition for each slot
+ * @param streams the {@code streams} partition for each slot
  */
 public record ClusterFacts(String id, List<Integer> segments, List<Integer> streams) {
     private static final int FORMAT = 1;
@@ -20,7 +20,8 @@ public record ClusterFacts(String id, List<Integer> segments, List<Integer> stre
         segments = List.copyOf(segments);
         streams = List.copyOf(streams);
         if (segments.size() != Slots.COUNT || streams.size() != Slots.COUNT) {
-            throw new IllegalArgumentException("a table of slots has " + Slots.COUNT + " entries");
+            throw new IllegalArgumentException("slot tables must have " + Slots.COUNT + " entries, got "
+                    + segments.size() + " and " + streams.size());
         }
     }
 
@@ -36,7 +37,7 @@ public record ClusterFacts(String id, List<Integer> segments, List<Integer> stre
         return table.stream().mapToInt(Integer::intValue).max().orElseThrow() + 1;
     }
 
-    /** As JSON. */
+    /** Returns the JSON representation. */
     public JsonObject toJson() {
         return new JsonObject()
                 .put("format", FORMAT)
@@ -46,22 +47,22 @@ public record ClusterFacts(String id, List<Integer> segments, List<Integer> stre
     }
 
     /**
-     * Reads what {@link #toJson} made.
+     * Parses the output of {@link #toJson}.
      *
-     * @throws IllegalArgumentException if it is none, or of a later format
+     * @throws IllegalArgumentException if the JSON is invalid or has a newer format
      */
     public static ClusterFacts fromJson(JsonObject json) {
         try {
             if (json.getInteger("format") != FORMAT) {
                 throw new IllegalArgumentException(
-                        "the cluster's description has format " + json.getInteger("format") + ", not " + FORMAT);
+                        "unsupported cluster metadata format " + json.getInteger("format") + ", expected " + FORMAT);
             }
             return new ClusterFacts(
                     json.getString("id"),
                     numbers(json.getJsonArray("segments")),
                     numbers(json.getJsonArray("streams")));
         } catch (ClassCastException | NullPointerException e) {
-            throw new IllegalArgumentException("not a valid description of a cluster: " + json.encode(), e);
+            throw new IllegalArgumentException("invalid cluster metadata: " + json.encode(), e);
         }
     }
 

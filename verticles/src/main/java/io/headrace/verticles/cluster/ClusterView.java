@@ -6,11 +6,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A snapshot of the live nodes of a cluster and of the partitions that they have; it may be out of date.
+ * A possibly stale snapshot of the live nodes and partition owners in a cluster.
  *
- * @param session number of the registry's session that it comes from, counted from 1
- * @param nodes those that live, by id
- * @param owners ids of the nodes that have partitions, by partition; a partition that is being taken over is missing
+ * @param session the number of the registry session that produced this view, starting at 1
+ * @param nodes the live nodes, by ID
+ * @param owners the owner node IDs, by partition; a partition is absent during failover
  */
 public record ClusterView(long session, Map<String, NodeInfo> nodes, Map<String, String> owners) {
     public static final ClusterView EMPTY = new ClusterView(0, Map.of(), Map.of());
@@ -20,14 +20,14 @@ public record ClusterView(long session, Map<String, NodeInfo> nodes, Map<String,
         owners = Map.copyOf(owners);
     }
 
-    /** The live nodes with this role. */
+    /** Returns the live nodes with the given role. */
     public List<NodeInfo> nodesThatAre(Role role) {
         return nodes.values().stream()
                 .filter(node -> node.roles().contains(role))
                 .toList();
     }
 
-    /** The node that has a partition; empty if there is none, or if that node has just ended. */
+    /** Returns the owner of a partition, or empty if it has no owner or the owner has just stopped. */
     public Optional<NodeInfo> ownerOf(String partition) {
         return Optional.ofNullable(owners.get(partition)).map(nodes::get);
     }

@@ -22,29 +22,33 @@ import java.util.function.Function;
 import javax.net.ssl.X509KeyManager;
 import org.jspecify.annotations.Nullable;
 
-/** Starts Vert.x with an event bus over all nodes of a cluster. {@link ViewClusterManager} finds the receiver of a message. */
+/**
+ * Starts Vert.x with an event bus that spans all cluster nodes. {@link ViewClusterManager} resolves message recipients.
+ */
 public final class ClusteredVertx {
     /**
-     * Where a node listens to the others.
+     * The event bus listener of a node.
      *
-     * @param bind address that the port is bound to
-     * @param port 0 takes any that is free
-     * @param advertised where other nodes reach it, which may be another port; port 0 for the one that it listens on
+     * @param bind the bind address
+     * @param port the port to bind, or 0 for an ephemeral port
+     * @param advertised the address that other nodes connect to, which may have a different port; port 0 means the
+     *     bound port
      */
     public record Listener(String bind, int port, Endpoint advertised) {}
 
     /**
-     * A node on the event bus.
+     * A node that has joined the event bus.
      *
-     * @param busPort that its event bus listens on
+     * @param busPort the port that the event bus listens on
      */
     public record Joined(Vertx vertx, int busPort) {}
 
     /**
-     * By what nodes know each other. Messages are encrypted, and taken only from nodes whose certificate has the same authority.
+     * Mutual TLS settings for the event bus. Messages are encrypted, and accepted only from nodes with a certificate
+     * from the same CA.
      *
-     * @param keys shows this node's certificate; asked again for each connection, so that it may show another one
-     * @param authority PEM file with the certificate of the authority
+     * @param keys provides this node's certificate; queried for each connection, so that the certificate can be rotated
+     * @param authority the PEM file with the CA certificate
      */
     public record Encryption(X509KeyManager keys, Path authority) {
         private KeyCertOptions own() {
@@ -63,21 +67,20 @@ public final class ClusteredVertx {
     private ClusteredVertx() {}
 
     /**
-     * The address of the event bus where a node listens for commands.
+     * Returns the event bus address on which a node receives commands.
      *
-     * @param kind of the commands; without dots
+     * @param kind the command kind; must not contain dots
      */
     public static String address(String kind, String node) {
         return ViewClusterManager.address(kind, node);
     }
 
     /**
-     * Joins the event bus of a cluster.
+     * Joins the cluster event bus.
      *
-     * @param me id of this node
-     * @param busOf finds the address of a node's event bus by its id; null if that node is not there. Called on any
-     *     thread
-     * @param encryption empty for messages in plain text
+     * @param me the ID of this node
+     * @param busOf returns the event bus endpoint for a node ID, or null if the node is not live; called on any thread
+     * @param encryption the TLS settings, or empty for plaintext
      */
     public static Future<Joined> start(
             VertxOptions options,
@@ -90,7 +93,7 @@ public final class ClusteredVertx {
                 .setHost(listener.bind())
                 .setPort(listener.port())
                 .setClusterPublicHost(advertised.host())
-                // A silent node is given up about as soon as its session ends, and then connected to anew.
+                // Drop the connection to an unresponsive node at about the time its session expires, then reconnect.
                 .setConnectTimeout(CONNECT_MILLIS)
                 .setClusterPingInterval(PING_MILLIS)
                 .setClusterPingReplyInterval(PONG_MILLIS);
@@ -116,8 +119,9 @@ public final class ClusteredVertx {
     }
 
     /**
-     * Gives both sides of the event bus a certificate. Until then they refuse each other. Vert.x has the bus made from options in JSON,
-     * into which files fit, but no key manager; and it shows nobody what it has made.
+     * Installs the certificate on the event bus server and client; handshakes fail until then. Vert.x builds the bus
+     * from JSON options, which can hold file paths but not a key manager, and does not expose the server and client
+     * that it creates.
      */
     private static Future<Void> showCertificate(Vertx vertx, Encryption with) {
         NetServer server = part(vertx, "server", NetServer.class);
@@ -130,7 +134,7 @@ public final class ClusteredVertx {
                         client.updateSSLOptions(new ClientSSLOptions()
                                 .setKeyCertOptions(with.own())
                                 .setTrustOptions(with.trusted())
-                                // Nodes are looked up by addresses, which need not be in their certificates.
+                                // Nodes connect by address, and the address may not be in the certificate.
                                 .setHostnameVerificationAlgorithm("")))
                 .mapEmpty();
     }
@@ -141,7 +145,7 @@ public final class ClusteredVertx {
             field.setAccessible(true);
             return type.cast(field.get(vertx.eventBus()));
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("this version of Vert.x has another event bus", e);
+            throw new IllegalStateException("unsupported Vert.x version: cannot access ClusteredEventBus." + name, e);
         }
     }
 }

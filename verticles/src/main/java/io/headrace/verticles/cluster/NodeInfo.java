@@ -10,17 +10,17 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * What a node publishes about itself while it lives.
+ * The registration that a live node publishes.
  *
- * @param id the same each time that it starts; letters, digits, {@code .}, {@code _} and {@code -}
- * @param store where clients find its store
- * @param controller where clients find its controller
- * @param http where its HTTP port is
- * @param bus where other nodes reach its event bus; port 0 if that is not known
- * @param roles what it does
- * @param weight its share of the partitions compared to other nodes, at least 1; 0 while it is drained and gives all
- *     away
- * @param refused partitions that its machine's disk keeps it from opening, so that other nodes should have them
+ * @param id the node ID, stable across restarts; consists of letters, digits, {@code .}, {@code _} and {@code -}
+ * @param store the advertised segment store endpoint
+ * @param controller the advertised controller endpoint
+ * @param http the advertised HTTP endpoint
+ * @param bus the advertised event bus endpoint; port 0 if unknown
+ * @param roles the roles of the node
+ * @param weight the node's relative share of partitions, at least 1; 0 while the node is drained of all partitions
+ * @param refused the partitions that the node cannot open because of a local disk failure, to be assigned to other
+ *     nodes
  */
 public record NodeInfo(
         String id,
@@ -36,40 +36,40 @@ public record NodeInfo(
     public NodeInfo {
         if (!isId(id)) {
             throw new IllegalArgumentException(
-                    "a node is named by 1 to 64 letters, digits, dots, _ and -, not by \"" + id + "\"");
+                    "node ID must consist of 1 to 64 letters, digits, '.', '_' or '-', got \"" + id + "\"");
         }
         if (weight < 0) {
-            throw new IllegalArgumentException("the weight of a node is " + weight + ", must be 0 or more");
+            throw new IllegalArgumentException("node weight must not be negative, got " + weight);
         }
         roles = Set.copyOf(roles);
         refused = Set.copyOf(refused);
     }
 
-    /** A node that refuses nothing. */
+    /** Creates a registration with no rejected partitions. */
     public NodeInfo(
             String id, Endpoint store, Endpoint controller, Endpoint http, Endpoint bus, Set<Role> roles, int weight) {
         this(id, store, controller, http, bus, roles, weight, Set.of());
     }
 
-    /** Whether a node may have this id. */
+    /** Returns whether the text is a valid node ID. */
     public static boolean isId(String text) {
         return text.matches("[A-Za-z0-9._-]{1,64}");
     }
 
-    /** The same node with another weight. */
+    /** Returns a copy with the given weight. */
     public NodeInfo weighing(int newWeight) {
         return new NodeInfo(id, store, controller, http, bus, roles, newWeight, refused);
     }
 
-    /** The same node, refusing these partitions and no others. */
+    /** Returns a copy that rejects exactly the given partitions. */
     public NodeInfo refusing(Set<String> partitions) {
         return new NodeInfo(id, store, controller, http, bus, roles, weight, partitions);
     }
 
-    /** As JSON; fields that a later version adds are ignored by earlier ones. */
+    /** Returns the JSON representation. Older versions ignore fields that newer versions add. */
     public JsonObject toJson() {
         JsonArray names = new JsonArray();
-        // In the order of the enumeration: a set has none.
+        // Use declaration order, because the set is unordered.
         sorted(roles).forEach(role -> names.add(role.text()));
         return new JsonObject()
                 .put("format", FORMAT)
@@ -90,9 +90,9 @@ public record NodeInfo(
     }
 
     /**
-     * Reads what {@link #toJson} made.
+     * Parses the output of {@link #toJson}.
      *
-     * @throws IllegalArgumentException if it is none
+     * @throws IllegalArgumentException if the JSON is not a valid node registration
      */
     public static NodeInfo fromJson(JsonObject json) {
         try {
@@ -115,7 +115,7 @@ public record NodeInfo(
                     json.getInteger("weight"),
                     refused);
         } catch (ClassCastException | NullPointerException e) {
-            throw new IllegalArgumentException("not a valid node of a cluster: " + json.encode(), e);
+            throw new IllegalArgumentException("invalid node registration: " + json.encode(), e);
         }
     }
 }

@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A report of what a node has noticed, published from time to time for operators.
+ * A health report that a node publishes periodically for operators.
  *
- * @param clockMillis its clock when it wrote this, in milliseconds since 1970
- * @param unreachable why it cannot connect to the event bus of another node, by that node's id
- * @param problems its current faults; always empty from version 0.1.0
+ * @param clockMillis the node's clock when it wrote the report, in epoch milliseconds
+ * @param unreachable the connection error for each node whose event bus is unreachable, by node ID
+ * @param problems the node's current faults; always empty in reports written by version 0.1.0
  */
 public record NodeReport(long clockMillis, Map<String, String> unreachable, List<ReportedProblem> problems) {
     private static final int FORMAT = 1;
@@ -22,7 +22,7 @@ public record NodeReport(long clockMillis, Map<String, String> unreachable, List
         problems = List.copyOf(problems);
     }
 
-    /** As JSON; fields that a later version adds are ignored by earlier ones. */
+    /** Returns the JSON representation. Older versions ignore fields that newer versions add. */
     public JsonObject toJson() {
         JsonObject reasons = new JsonObject();
         new TreeMap<>(unreachable).forEach(reasons::put);
@@ -32,9 +32,9 @@ public record NodeReport(long clockMillis, Map<String, String> unreachable, List
     }
 
     /**
-     * Reads what {@link #toJson} made.
+     * Parses the output of {@link #toJson}.
      *
-     * @throws IllegalArgumentException if it is none
+     * @throws IllegalArgumentException if the JSON is not a valid report
      */
     public static NodeReport fromJson(JsonObject json) {
         try {
@@ -46,7 +46,7 @@ public record NodeReport(long clockMillis, Map<String, String> unreachable, List
                     unreachable,
                     ReportedProblem.fromJson(json.getJsonArray("problems", new JsonArray())));
         } catch (ClassCastException | NullPointerException e) {
-            throw new IllegalArgumentException("not a valid report of a node: " + json.encode(), e);
+            throw new IllegalArgumentException("invalid node report: " + json.encode(), e);
         }
     }
 }

@@ -13,77 +13,74 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens and closes the partitions of this node as the cluster changes. A partition is claimed before it is opened, and
- * released when it has been closed; the next owner waits for that. So a move is a hand-over while both nodes live, and
- * a take-over when the session of one has ended. If the storage does not take a partition's state, the next owner could
- * not read it either. A partition that should move then stays where it serves, unless its node ends.
+ * Opens and closes this node's partitions as the cluster changes. A partition is claimed before it is opened and
+ * released after it is closed; the next owner waits for the release. A move is therefore a handover if both nodes are
+ * alive, and a failover if the owner's session has expired. If a partition's state cannot be stored, the next owner
+ * could not read it either, so the partition keeps serving on this node unless the node is shutting down.
  *
- * <p>A partition that this machine's disk keeps from being opened is refused, and so falls to another node. It stays
- * there. This node tries it again only after a restart, or when no other node could open it for some minutes.
+ * <p>A partition that cannot be opened because of a local disk failure is rejected, which reassigns it to another node.
+ * This node retries it only after a restart, or after no other node has been able to open it for several minutes.
  *
- * <p>Confined to one loop; calls and callbacks hop there.
+ * <p>Confined to one event loop; calls and callbacks are dispatched to that loop.
  */
 public final class PartitionKeeper implements Registry.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionKeeper.class);
 
-    /** Pause before a partition that was lost to another owner is claimed again. */
+    /** Backoff before a fenced partition is claimed again. */
     private static final long FENCED_MILLIS = 1_000;
 
-    /** Pause before a failed hand-over is tried again; the partition serves meanwhile. */
+    /** Backoff before a failed handover is retried. The partition keeps serving during this time. */
     private static final long STUCK_MILLIS = 10_000;
 
-    /**
-     * After this many calls of {@link #look} in which no other node could open it, a refused partition is tried here
-     * again.
-     */
+    /** Number of {@link #look} calls after which this node retries a rejected partition that no other node can open. */
     private static final int REFUSED_LOOKS = 300;
 
-    /** Opens and closes partitions. Called on the keeper's loop. */
+    /** Opens and closes partitions. Called on the manager's event loop. */
     public interface Places {
-        /** Begins to open a partition. */
+        /** Starts opening a partition. */
         void open(String partition);
 
         /**
-         * Prepares a partition for being closed, while it serves.
+         * Prepares a partition for closing while it keeps serving.
          *
-         * @param mayStay whether the partition stays open if {@code drained} gets false
-         * @param drained called in any case, on any thread; gets false if the next owner could not open the partition
-         *     now
+         * @param mayStay whether the partition stays open if {@code drained} receives false
+         * @param drained always called, on any thread; receives false if the next owner would be unable to open the
+         *     partition
          */
         void drain(String partition, boolean mayStay, Consumer<Boolean> drained);
 
         /**
-         * Begins to close a partition.
+         * Starts closing a partition.
          *
-         * @param closed told, on any thread, when it is no longer in this process
+         * @param closed called on any thread once the partition is closed
          */
         void close(String partition, Runnable closed);
 
-        /** As {@link #close}, but waits for nothing: what is in flight is lost, as in a crash. */
+        /** Like {@link #close}, but does not wait. In-flight operations are lost, as in a crash. */
         void abandon(String partition, Runnable closed);
 
-        /** Runs a task on the keeper's loop, later. */
+        /** Schedules a task on the manager's event loop. */
         void later(long millis, Runnable task);
     }
 
     private enum State {
         CLAIMING,
         OPEN,
-        /** Open, and to be closed soon. */
+        /** Still open, but about to be closed. */
         DRAINING,
         CLOSING,
         RELEASING,
-        /** Lost to another owner a moment ago. */
+        /** Recently fenced by another owner. */
         SHUNNED
     }
 
     private static final class Mine {
         State state = State.CLAIMING;
 
-        /** Could not be handed over a moment ago, and serves on. */
+        /** Whether a handover failed recently. The partition keeps serving. */
         boolean isStuck;
 
-        /** The session in which it was claimed. If that is not the present one, it has ended. */
+        /** The session in which the partition was claimed. Any session other than the current one has expired. */
         final long session;
 
         Mine(long session) {
@@ -104,18 +101,18 @@ public final class PartitionKeeper implements Registry.Listener {
 
     private final Map<String, Mine> mine = new TreeMap<>();
 
-    /** Partitions that other nodes should have, with the number of looks until they are tried here again. */
+    /** The rejected partitions, each with the number of checks remaining until this node retries it. */
     private final Map<String, Integer> refused = new TreeMap<>();
 
     private ClusterView view = ClusterView.EMPTY;
     private boolean ending;
 
     /**
-     * A keeper that has nothing yet.
+     * Creates a manager that initially owns no partitions.
      *
-     * @param me this node's id
-     * @param kinds names of all partitions, by the role of the nodes that can have them
-     * @param moves how many partitions are handed over at a time
+     * @param me the ID of this node
+     * @param kinds all partition names, by the role required to own them
+     * @param moves the maximum number of concurrent handovers
      */
     public PartitionKeeper(
             String me, Map<Role, List<String>> kinds, Registry registry, Places places, Loop loop, int moves) {
@@ -136,13 +133,13 @@ public final class PartitionKeeper implements Registry.Listener {
     }
 
     /**
-     * Lets go of all partitions at once. Each may have another owner already, where clients that wait here could go on.
-     * A partition comes back only by a new claim.
+     * Abandons all partitions immediately. They may already have new owners that can serve the waiting clients. A
+     * partition is reopened only after a new claim.
      */
     @Override
     public void sessionLost() {
         loop.execute(() -> {
-            LOG.warn("the session with ZooKeeper has ended: this node lets go of its {} partitions", mine.size());
+            LOG.warn("ZooKeeper session lost; releasing all {} partitions on this node", mine.size());
             view = ClusterView.EMPTY;
             Map.copyOf(mine).forEach((partition, held) -> {
                 if (held.isOpen()) {
@@ -153,21 +150,21 @@ public final class PartitionKeeper implements Registry.Listener {
         });
     }
 
-    /** A partition was lost to another owner. May be called from any thread. */
+    /** Reports that another owner has fenced a partition. May be called from any thread. */
     public void fenced(String partition) {
         loop.execute(() -> {
             Mine held = mine.get(partition);
             if (held != null && held.isOpen()) {
-                LOG.warn("{} has another owner", partition);
+                LOG.warn("Partition {} was fenced by another owner", partition);
                 close(partition, held, () -> shun(partition));
             }
         });
     }
 
     /**
-     * Refuses partitions that cannot be opened here. To be called every second, from any thread.
+     * Rejects partitions that this node cannot open. Must be called once per second, from any thread.
      *
-     * @param failing partitions of this node that do not serve, because this machine's disk kept them from being opened
+     * @param failing the local partitions that failed to open because of a local disk failure
      */
     public void look(Set<String> failing) {
         loop.execute(() -> {
@@ -175,7 +172,8 @@ public final class PartitionKeeper implements Registry.Listener {
             failing.forEach(partition -> {
                 if (refused.put(partition, REFUSED_LOOKS) == null) {
                     LOG.warn(
-                            "{} cannot be opened because of this machine's disk; leaving it to another node",
+                            "Cannot open partition {} because of a local disk failure; reassigning it"
+                                    + " to another node",
                             partition);
                 }
             });
@@ -185,8 +183,8 @@ public final class PartitionKeeper implements Registry.Listener {
     }
 
     /**
-     * Counts down only while no other node can open the partition. Returns 0 if it is open here again: it stays, unless
-     * it fails again.
+     * Returns the updated retry countdown, which decreases only while no other node can open the partition. Returns 0
+     * if the partition is open on this node again, so that it stays unless it fails again.
      */
     private int looksLeft(String partition, int looks) {
         Mine held = mine.get(partition);
@@ -197,7 +195,7 @@ public final class PartitionKeeper implements Registry.Listener {
         return owner == null || owner.refused().contains(partition) ? looks - 1 : looks;
     }
 
-    /** Releases all partitions, because this node ends; returns at once. */
+    /** Releases all partitions for node shutdown. Returns immediately. */
     public void end() {
         loop.execute(() -> {
             ending = true;
@@ -241,7 +239,8 @@ public final class PartitionKeeper implements Registry.Listener {
     }
 
     /**
-     * Whether a partition has to move now. Only some move at a time, and without another node for it, it stays here.
+     * Returns whether a partition should move now. Concurrent moves are limited, and a partition with no target node
+     * stays on this node.
      */
     private boolean mustMove(@Nullable String target) {
         return target != null && !target.equals(me) && moving() < moves;
@@ -263,7 +262,7 @@ public final class PartitionKeeper implements Registry.Listener {
     private void claimed(String partition, Mine held, boolean isMine) {
         if (!isMine || held.session != view.session()) {
             mine.remove(partition);
-            // Views that arrived during the claim were not acted on.
+            // Apply any view changes that arrived during the claim.
             review();
         } else if (ending) {
             release(partition, held, () -> {});
@@ -281,7 +280,7 @@ public final class PartitionKeeper implements Registry.Listener {
 
     private void drained(String partition, Mine held, boolean isDrained) {
         if (held.state != State.DRAINING) {
-            // It was lost meanwhile.
+            // The partition was lost while draining.
             return;
         }
         if (isDrained || ending) {
@@ -289,8 +288,7 @@ public final class PartitionKeeper implements Registry.Listener {
             return;
         }
         LOG.info(
-                "{} should move to another node, but its state cannot be stored now; it keeps serving here until that"
-                        + " works",
+                "Postponing handover of partition {} until its state can be stored; it keeps serving on" + " this node",
                 partition);
         held.state = State.OPEN;
         held.isStuck = true;

@@ -13,20 +13,20 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Decides which node should have which partition, by a function that every node computes for itself. It is weighted
- * rendezvous hashing ("highest random weight", Thaler and Ravishankar 1998) with bounded loads: of the nodes that have
- * room, each partition goes to the one that it likes best. So shares are as even as weights allow, and when a node
- * comes or goes little else moves.
+ * Assigns partitions to nodes with a deterministic function that every node computes independently. The function is
+ * weighted rendezvous hashing ("highest random weight", Thaler and Ravishankar 1998) with bounded loads: each partition
+ * goes to the highest-scoring node with spare capacity. The distribution is as even as the weights allow, and few
+ * partitions move when a node joins or leaves.
  */
 public final class Placement {
     private Placement() {}
 
     /**
-     * Places the partitions of one kind.
+     * Assigns the partitions of one kind.
      *
-     * @param partitions their names
-     * @param nodes those that may have any; of weight 0 they get none
-     * @return node ids by partition; empty if there is no node for them
+     * @param partitions the partition names
+     * @param nodes the eligible nodes; nodes with weight 0 receive no partitions
+     * @return the node IDs by partition; empty if no node is eligible
      */
     public static Map<String, String> of(Collection<String> partitions, Collection<NodeInfo> nodes) {
         List<NodeInfo> candidates = nodes.stream()
@@ -53,8 +53,9 @@ public final class Placement {
     }
 
     /**
-     * Returns {@code node} or, if it refuses the partition, the best liked node that does not. The room at {@code node}
-     * stays taken, so that nothing else moves. A partition that all nodes refuse is tried where it belongs.
+     * Returns {@code node} or, if it rejects the partition, the highest-scoring node that accepts it. The capacity on
+     * {@code node} stays reserved, so that no other partition moves. If all nodes reject the partition, it stays on
+     * {@code node}.
      */
     private static NodeInfo willing(String partition, NodeInfo node, List<NodeInfo> byLiking) {
         return Stream.concat(Stream.of(node), byLiking.stream())
@@ -63,7 +64,10 @@ public final class Placement {
                 .orElse(node);
     }
 
-    /** How much a partition likes a node; larger is better. StrictMath makes all nodes come to the same result. */
+    /**
+     * Returns the score of a node for a partition; higher is better. Uses StrictMath so that all nodes compute the same
+     * result.
+     */
     private static double liking(String partition, NodeInfo node) {
         byte[] key = (partition + "@" + node.id()).getBytes(StandardCharsets.UTF_8);
         long hash = UUID.nameUUIDFromBytes(key).getLeastSignificantBits() & (1L << 52) - 1;
@@ -71,7 +75,7 @@ public final class Placement {
         return -node.weight() / StrictMath.log(uniform);
     }
 
-    /** How many partitions each node can still take: its share rounded down, and for some one more. */
+    /** Tracks the remaining capacity of each node: its share rounded down, plus one extra partition for some nodes. */
     private static final class Capacity {
         private final Map<String, Integer> left = new HashMap<>();
         private int extra;

@@ -4,57 +4,61 @@ package io.headrace.verticles.cluster;
 import java.util.Set;
 
 /**
- * Tells the nodes of a cluster which of them live, and which partitions they have. Everything that a node has written
- * disappears when its session ends. Calls may be made from any thread, never block, and answer from any thread.
+ * Tracks cluster membership and partition ownership. All entries written by a node are removed when its session ends.
+ * Methods are thread-safe and non-blocking; callbacks may run on any thread.
  *
- * <p>The registry only says who should act. Keeping a former owner from having any effect is up to the logs, which
- * fence it.
+ * <p>The registry only designates owners. The logs enforce ownership by fencing previous owners.
  */
 public interface Registry {
 
     /** Receives changes in order, from one thread at a time. */
     interface Listener {
-        /** The view has changed. This is the first call of each session, with all that is known by then. */
+        /** Called when the view changes. Each session starts with this call, which passes the complete current view. */
         void changed(ClusterView view);
 
-        /** The session has ended, and with it everything that this node had. Another one is begun. */
+        /**
+         * Called when the session is lost, along with this node's registration and claims. The registry then starts a
+         * new session.
+         */
         void sessionLost();
     }
 
-    /** How a claim ended. */
+    /** Receives the result of a claim. */
     @FunctionalInterface
     interface Claimed {
         /**
-         * It is known who has the partition.
+         * Called when the claim completes.
          *
-         * @param mine false if another node does, or that session has ended
+         * @param mine false if another node owns the partition or the session has ended
          */
         void done(boolean mine);
     }
 
-    /** Sets the listener, and begins to call it. To be called once. */
+    /** Sets the listener and starts notifying it. Must be called only once. */
     void listen(Listener listener);
 
-    /** Announces this node, now and whenever a session begins. A further call updates the announcement. */
+    /** Registers this node in the current session and all later ones. Subsequent calls update the registration. */
     void announce(NodeInfo node);
 
     /**
-     * Publishes which partitions this node leaves to others, and changes nothing else in its announcement. Callers have
-     * to repeat this, because it may fail.
+     * Publishes the partitions that this node rejects, leaving the rest of its registration unchanged. The update may
+     * fail, so callers must repeat it periodically.
      */
     void refuse(Set<String> partitions);
 
     /**
-     * Takes a partition if no node has it.
+     * Claims a partition if it has no owner.
      *
-     * @param session that of the view in which no node had it; the claim fails if it has ended
+     * @param session the session of the view in which the partition had no owner; the claim fails if that session has
+     *     ended
      */
     void claim(long session, String partition, Claimed claimed);
 
     /**
-     * Gives back a partition.
+     * Releases a partition.
      *
-     * @param session in which it was claimed; if that has ended, only {@code released} is run
+     * @param session the session in which the partition was claimed; if it has ended, this method only runs
+     *     {@code released}
      */
     void release(long session, String partition, Runnable released);
 }

@@ -6,11 +6,11 @@ import io.vertx.core.json.JsonObject;
 import java.util.List;
 
 /**
- * A fault as a node reports it to other processes. It is self-describing, so that an older version can show new kinds.
+ * A fault that a node reports to other processes. It is self-describing, so that older versions can display new kinds.
  *
- * @param kind the class of the fault, in lower case with underscores
+ * @param kind the fault type, in lower snake case
  * @param subject the affected partition, bookie, stream or node
- * @param message describes the fault
+ * @param message a description of the fault
  * @param remedy the action that the operator should take
  */
 public record ReportedProblem(String kind, String subject, String message, String remedy) {

@@ -3,16 +3,16 @@ package io.headrace.verticles.cluster;
 
 import java.util.Locale;
 
-/** What a node of a cluster does. */
+/** A role of a cluster node. */
 public enum Role {
-    /** Has partitions of segments, and serves the store's protocol. */
+    /** Owns {@code segments} partitions and serves the segment store protocol. */
     STORE,
-    /** Has partitions of streams, and serves the controller's protocol. */
+    /** Owns {@code streams} partitions and serves the controller protocol. */
     CONTROLLER,
-    /** Serves administration and events over HTTP and WebSockets. */
+    /** Serves the admin and event APIs over HTTP and WebSocket. */
     GATEWAY;
 
-    /** Its name in settings and in ZooKeeper. */
+    /** Returns the name used in settings and in ZooKeeper. */
     public String text() {
         return name().toLowerCase(Locale.ROOT);
     }

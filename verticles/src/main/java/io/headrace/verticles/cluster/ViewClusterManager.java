@@ -18,17 +18,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the receivers of messages on the event bus by the registry's view: the address of a node's commands ends with
- * the node's id, and the view says where that node listens. Shares nothing else between nodes, so it needs no connections of its
- * own.
+ * Resolves event bus recipients from the registry view. A command address ends with the node ID, and the view maps that
+ * ID to an endpoint. No other state is shared between nodes, so this class opens no connections.
  *
- * <p>Called on any thread.
+ * <p>May be called on any thread.
  */
 final class ViewClusterManager implements ClusterManager {
-    /** Prefix of the addresses of this cluster's nodes. The kind of the commands and the id of the node follow. */
+    /** Prefix of all node addresses, followed by the command kind and the node ID. */
     private static final String OURS = "headrace.";
 
-    private static final String NOTHING_SHARED = "nodes share no data by Vert.x";
+    private static final String NOTHING_SHARED = "Vert.x cluster-wide shared data is not supported";
 
     private final String me;
     private final Function<String, @Nullable Endpoint> busOf;
@@ -40,12 +39,12 @@ final class ViewClusterManager implements ClusterManager {
         this.busOf = busOf;
     }
 
-    /** Where a node listens for commands of one kind; ids may contain dots, kinds do not. */
+    /** Returns the address on which a node receives commands of one kind. Node IDs may contain dots; kinds may not. */
     static String address(String kind, String node) {
         return OURS + kind + "." + node;
     }
 
-    /** Whether an address is one of {@link #address}. */
+    /** Returns whether the address was created by {@link #address}. */
     static boolean isOurs(String address) {
         return address.startsWith(OURS);
     }
@@ -77,19 +76,19 @@ final class ViewClusterManager implements ClusterManager {
     public void getNodeInfo(String node, Completable<NodeInfo> found) {
         Endpoint bus = busOf.apply(node);
         if (bus == null) {
-            found.fail("there is no node " + node + " at present");
+            found.fail("node " + node + " is not currently in the cluster");
         } else {
             found.succeed(new NodeInfo(bus.host(), bus.port(), null));
         }
     }
 
-    /** Only this one: others are looked up one by one. */
+    /** Returns only the local node. Other nodes are looked up individually. */
     @Override
     public List<String> getNodes() {
         return List.of(me);
     }
 
-    /** An address without a receiver elsewhere is looked for in this process. */
+    /** Returns no registrations for non-node addresses, so that Vert.x delivers those messages locally. */
     @Override
     public void getRegistrations(String address, Completable<List<RegistrationInfo>> found) {
         found.succeed(isOurs(address) ? List.of(new RegistrationInfo(nodeOf(address), 0, false)) : List.of());

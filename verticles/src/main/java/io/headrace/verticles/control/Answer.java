@@ -4,20 +4,20 @@ package io.headrace.verticles.control;
 import io.vertx.grpc.common.GrpcStatus;
 import java.util.function.Supplier;
 
-/** Receives the outcome of a procedure. One of the two methods is called, once, from any thread. */
+/** Receives the result of a procedure call. Exactly one method is called, once, on any thread. */
 interface Answer<T> {
 
     /**
-     * Ends the call successfully.
+     * Completes the call successfully.
      *
-     * @param response makes the message when the peer can take it
+     * @param response builds the message once the peer is ready to receive it
      */
     void ok(Supplier<T> response);
 
     /**
-     * Ends the call with an error status.
+     * Completes the call with an error status.
      *
-     * @param message what was wrong, for people; the published client shows it in its exception
+     * @param message a human-readable description, which the Pravega client includes in its exception
      */
     void fail(GrpcStatus status, String message);
 }

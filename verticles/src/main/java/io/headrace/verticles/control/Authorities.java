@@ -12,15 +12,16 @@ import io.vertx.core.http.HttpConnection;
 import io.vertx.core.net.impl.ConnectionBase;
 
 /**
- * Accepts requests of clients that know several controllers. Their authority is the whole list, {@code
- * host:port,host:port}, which Vert.x treats as a protocol error. So it is shown only the first entry.
+ * Rewrites the {@code :authority} header for clients that are configured with several controllers. These clients send
+ * the whole list, {@code host:port,host:port}, which Vert.x treats as a protocol error, so only the first entry is
+ * kept.
  */
 final class Authorities {
     private Authorities() {}
 
     /**
-     * Begins to rewrite the authorities of a new connection, before anything is read from it. Returns false if the
-     * connection is older than HTTP/2, which has no authorities.
+     * Installs the rewriter on a new connection; must be called before the first read. Returns false for HTTP/1.x
+     * connections, which have no {@code :authority} header.
      */
     static boolean takeFirst(HttpConnection connection) {
         Http2ConnectionHandler http2 =

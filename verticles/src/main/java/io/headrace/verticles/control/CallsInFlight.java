@@ -16,21 +16,21 @@ import java.util.Map;
 import java.util.function.LongConsumer;
 
 /**
- * Bounds the memory of calls that are not complete, because HTTP/2 bounds only their number. A connection may use what
- * is left of the total, and in any case its own share. Confined to the event loop of the port.
+ * Limits the memory used by in-flight calls, because HTTP/2 limits only their number. A connection may use the
+ * remainder of the total budget, and is always allowed its own share. Confined to the listener's event loop.
  */
 final class CallsInFlight {
-    /** Approximate memory of a call before any of its message has arrived. */
+    /** Approximate memory overhead of a call, excluding its message. */
     private static final int CALL_BYTES = 1 << 10;
 
     private final ByteBudget budget;
     private final long share;
 
     /**
-     * Creates the bound of one port.
+     * Creates the limiter for one listener.
      *
-     * @param limit in bytes, of all connections together; exceeded only by connections that use no more than their share
-     * @param connections maximum number of connections
+     * @param limit the total for all connections, in bytes; only connections within their own share may exceed it
+     * @param connections the maximum number of connections
      */
     CallsInFlight(long limit, int connections) {
         this.budget = new ByteBudget(limit);
@@ -38,9 +38,9 @@ final class CallsInFlight {
     }
 
     /**
-     * Counts the calls of a new connection.
+     * Starts tracking the calls on a new connection.
      *
-     * @param tooMany called once with the bytes of its calls, if these are more than it may have
+     * @param tooMany called once with the connection's in-flight bytes if they exceed its limit
      */
     void watch(Http2ConnectionHandler connection, LongConsumer tooMany) {
         Http2ConnectionDecoder decoder = connection.decoder();

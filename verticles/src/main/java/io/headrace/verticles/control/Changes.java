@@ -24,7 +24,10 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 
-/** Which procedures change what there is. Those that writers and readers need for their work do not count. */
+/**
+ * Identifies the procedures that modify resources and are therefore audited. Routine calls by writers and readers are
+ * excluded.
+ */
 final class Changes {
     private static final Set<String> PROCEDURES = Set.of(
             "createScope",
@@ -44,7 +47,7 @@ final class Changes {
             "createKeyValueTable",
             "deleteKeyValueTable");
 
-    /** What the requests of these procedures are about. */
+    /** Extracts the target resource from a request, by request type. */
     private static final Map<Class<?>, Function<Message, Resource>> SUBJECTS = Map.ofEntries(
             about(ScopeInfo.class, scope -> Resource.scope(scope.getScope())),
             about(StreamInfo.class, Changes::stream),
@@ -61,12 +64,12 @@ final class Changes {
 
     private Changes() {}
 
-    /** Whether a procedure may change more than data. */
+    /** Returns whether a procedure can modify resources rather than only their data. */
     static boolean isMadeBy(String procedure) {
         return PROCEDURES.contains(procedure);
     }
 
-    /** Whether a call of such a procedure has changed something. The first value of each status says that it was done. */
+    /** Returns whether an audited call made a change. The first value of every status enum means success. */
     static boolean isDone(Message request, Message response) {
         if (request instanceof ReaderGroupConfiguration wanted
                 && response instanceof CreateReaderGroupResponse created
@@ -80,17 +83,20 @@ final class Changes {
         return status != null && ((EnumValueDescriptor) response.getField(status)).getNumber() == 0;
     }
 
-    /** To create a group that exists succeeds, too. Then the answer has another id than the client has chosen. */
+    /**
+     * Detects a reader group that already existed: the call still succeeds, but returns a different ID than the client
+     * chose.
+     */
     private static boolean isAnother(ReaderGroupConfiguration found, ReaderGroupConfiguration wanted) {
         UUID chosen = FromProto.readerGroup(wanted).id();
         return !chosen.equals(NO_ID) && !chosen.toString().equals(found.getReaderGroupId());
     }
 
-    /** What a call of such a procedure is about. */
+    /** Returns the target resource of an audited call. */
     static Resource subject(Message request) {
         Function<Message, Resource> subject = SUBJECTS.get(request.getClass());
         if (subject == null) {
-            throw new IllegalStateException("nobody has said what " + request.getClass() + " is about");
+            throw new IllegalStateException("no audit resource is defined for " + request.getClass());
         }
         return subject.apply(request);
     }

@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts the calls of a controller since it started. From any thread. */
+/** Counts controller calls since startup. Thread-safe. */
 public final class ControlCounters {
     private final LongAdder calls = new LongAdder();
     private final Map<GrpcStatus, LongAdder> failures = new ConcurrentHashMap<>();
@@ -20,12 +20,12 @@ public final class ControlCounters {
         failures.computeIfAbsent(status, key -> new LongAdder()).increment();
     }
 
-    /** Calls that have come. */
+    /** Returns the number of calls received. */
     public long calls() {
         return calls.sum();
     }
 
-    /** Calls that were answered with a status other than OK, by its name. */
+    /** Returns the number of calls that completed with a status other than OK, by status name. */
     public Map<String, Long> failures() {
         Map<String, Long> sums = new TreeMap<>();
         failures.forEach((status, count) -> sums.put(String.valueOf(status), count.sum()));

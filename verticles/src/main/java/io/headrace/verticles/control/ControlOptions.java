@@ -2,17 +2,16 @@
 package io.headrace.verticles.control;
 
 /**
- * Where the control face listens, and the bounds on its connections.
+ * The address and connection limits of the controller listener.
  *
- * @param host address to bind to
- * @param port to listen on; 0 for any free one
- * @param connections maximum number; more are refused
- * @param silentSeconds a connection on which nothing has been sent is closed after this time; clients of gRPC begin at
- *     once
- * @param idleSeconds any other connection is closed after this time without traffic; longer than a call waits for its
- *     answer
- * @param callBytes bound on the bytes of incomplete calls over all connections, and on the bytes of answers that peers
- *     have not taken. Above the latter, peers that take nothing lose their connections
+ * @param host the bind address
+ * @param port the port to bind, or 0 for an ephemeral port
+ * @param connections the maximum number of connections; further ones are rejected
+ * @param silentSeconds the idle timeout for connections that have not sent any data; gRPC clients send data immediately
+ * @param idleSeconds the idle timeout for all other connections; must exceed the time that a call waits for its
+ *     response
+ * @param callBytes the limit for in-flight calls across all connections, and separately for unsent responses. When
+ *     unsent responses exceed it, stalled peers are disconnected
  */
 public record ControlOptions(
         String host, int port, int connections, int silentSeconds, int idleSeconds, long callBytes) {

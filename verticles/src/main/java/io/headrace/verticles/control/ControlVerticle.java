@@ -62,18 +62,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Serves the controller's procedures on one port. */
+/** Serves the controller gRPC API on one port. */
 public final class ControlVerticle extends VerticleBase {
     static final ServiceName SERVICE =
             ServiceName.create("io.pravega.controller.stream.api.grpc.v1", "ControllerService");
 
-    /** Largest message that is accepted. A stream cut over thousands of segments is well below. */
+    /** Maximum accepted message size. A stream cut with thousands of segments is well below this limit. */
     static final long MESSAGE_BYTES_MAX = 4L << 20;
 
-    /** The encoding of messages that are not compressed. */
+    /** The gRPC encoding name for uncompressed messages. */
     static final String IDENTITY = "identity";
 
-    /** What a caller hears whose permission is not enough; the log says which one he needs. */
+    /** The error message for callers with insufficient permissions. The missing permission is logged, but not sent. */
     private static final String FORBIDDEN = "Authorization failed";
 
     private static final Logger LOG = LoggerFactory.getLogger(ControlVerticle.class);
@@ -96,9 +96,9 @@ public final class ControlVerticle extends VerticleBase {
     private volatile Callable<List<ReportedProblem>> problems = List::of;
 
     /**
-     * A controller that does not listen yet.
+     * Creates the verticle. It starts listening when deployed.
      *
-     * @param access decides who may call what
+     * @param access authenticates and authorizes callers
      */
     public ControlVerticle(
             ControlOptions options,
@@ -121,21 +121,21 @@ public final class ControlVerticle extends VerticleBase {
         return counters;
     }
 
-    /** How far streams are behind their sources, as mirrors have said here. */
+    /** Returns the replication lag that mirrors have reported to this node. */
     public MirroredStreams mirrored() {
         return mirrored;
     }
 
-    /** Sets the source for {@code listProblems}. It is called on a worker thread. */
+    /** Sets the data source for {@code listProblems}. The source is called on a worker thread. */
     public void reportProblems(Callable<List<ReportedProblem>> source) {
         problems = source;
     }
 
-    /** The port that is listened on; only after the start. */
+    /** Returns the bound port. Available only after startup. */
     public int port() {
         HttpServer started = server;
         if (started == null) {
-            throw new IllegalStateException("the control face has not been started");
+            throw new IllegalStateException("controller listener has not been started");
         }
         return started.actualPort();
     }
@@ -147,8 +147,8 @@ public final class ControlVerticle extends VerticleBase {
                         new HttpServerOptions()
                                 .setHost(options.host())
                                 .setPort(options.port())
-                                // For connections that have sent nothing yet. They are not counted; all others get
-                                // more time.
+                                // Applies only until a connection sends data, because it does not count toward the
+                                // limit before then.
                                 .setIdleTimeout(options.silentSeconds())
                                 .setUseAlpn(tls.isOn()),
                         new PlainTextCalls(
@@ -204,7 +204,10 @@ public final class ControlVerticle extends VerticleBase {
         return procedures;
     }
 
-    /** Initializes the classes of Protobuf and of most messages on this thread, so that a start need not on its event loop. */
+    /**
+     * Initializes Protobuf and most message classes on the calling thread, to keep that work off the event loop at
+     * startup.
+     */
     public static void preload() {
         var unused = answeredByPartitions((command, replyTo) -> {});
     }
@@ -212,16 +215,17 @@ public final class ControlVerticle extends VerticleBase {
     private void handle(GrpcServer grpc, HttpServerRequest request) {
         String contentType = request.getHeader(HttpHeaders.CONTENT_TYPE);
         String encoding = request.getHeader(GrpcHeaderNames.GRPC_ENCODING);
-        // Against DNS rebinding: a web page can make its own host name lead here. Its browser then speaks HTTP/1, over
-        // which Vert.x would accept calls.
+        // Prevent DNS rebinding: a web page can resolve its own host name to this server. The browser then uses HTTP/1,
+        // over which Vert.x would accept calls.
         boolean mayBeOfPage = request.version() != HttpVersion.HTTP_2;
         if (mayBeOfPage || contentType == null || !contentType.startsWith("application/grpc")) {
             peers.notGrpc(request);
         } else if (encoding != null && !encoding.equals(IDENTITY)) {
-            // Vert.x would inflate a message without any bound.
+            // Vert.x would decompress the message without a size limit.
             peers.compressed(request);
         } else {
-            // Without an encoding Vert.x fails on a message that says it is compressed, and keeps all that follows it.
+            // Without an encoding header, Vert.x fails on a message flagged as compressed and buffers all subsequent
+            // data.
             request.headers().set(GrpcHeaderNames.GRPC_ENCODING, IDENTITY);
             grpc.handle(request);
         }
@@ -239,7 +243,7 @@ public final class ControlVerticle extends VerticleBase {
         grpc.callHandler(method, call -> {
             call.invalidMessageHandler(cause -> peers.invalid(procedure.name(), call, cause));
             call.handler(request -> {
-                // Calls are counted, not messages, and no procedure takes more than one.
+                // Ignore further messages: limits apply per call, and all procedures are unary.
                 call.handler(further -> {});
                 call(procedure, request, call);
             });
@@ -287,14 +291,14 @@ public final class ControlVerticle extends VerticleBase {
         String tooMany = shares.admit(answer.connection, by.id());
         Optional<Permission> missing = needs.of(procedure.name()).missing(request, by);
         if (!tooMany.isEmpty()) {
-            log.warn("refused a call of {}: {}", answer.from.address(), tooMany);
+            log.warn("Rejected call from {}: {}", answer.from.address(), tooMany);
             answer.fail(GrpcStatus.RESOURCE_EXHAUSTED, tooMany);
         } else if (missing.isEmpty()) {
             executeWithinQuota(procedure, request, by, answer);
         } else {
             Permission needed = missing.get();
             log.warn(
-                    "{} may not call {}: it needs {}, and he has {}",
+                    "Permission denied for {} calling {}: requires {}, has {}",
                     by.id(),
                     procedure.name(),
                     needed,
@@ -307,7 +311,11 @@ public final class ControlVerticle extends VerticleBase {
     private void refuse(Procedure<?, ?> procedure, @Nullable Throwable cause, CallAnswer<?> answer) {
         if (cause instanceof RefusedException refused) {
             boolean isBusy = refused.reason() == RefusedException.Reason.BUSY;
-            log.warn("somebody may not call {}: {}", procedure.name(), String.valueOf(refused.getMessage()));
+            log.warn(
+                    "Authentication failed for {} from {}: {}",
+                    procedure.name(),
+                    answer.from.address(),
+                    String.valueOf(refused.getMessage()));
             if (!isBusy) {
                 access.audit()
                         .add(AuditEvent.loginRefused(
@@ -316,7 +324,7 @@ public final class ControlVerticle extends VerticleBase {
             answer.fail(
                     isBusy ? GrpcStatus.UNAVAILABLE : GrpcStatus.UNAUTHENTICATED, String.valueOf(refused.getMessage()));
         } else {
-            LOG.error("a login failed", cause);
+            LOG.error("Unexpected error during authentication", cause);
             answer.fail(GrpcStatus.INTERNAL, Procedure.INTERNAL_ERROR);
         }
     }
@@ -340,7 +348,7 @@ public final class ControlVerticle extends VerticleBase {
                     } else if (checked.result().isEmpty()) {
                         execute(procedure, request, by, answer);
                     } else {
-                        // Clients try again for long if they hear anything else.
+                        // Clients would retry any other status for a long time.
                         answer.fail(GrpcStatus.PERMISSION_DENIED, checked.result());
                     }
                 }));
@@ -363,12 +371,12 @@ public final class ControlVerticle extends VerticleBase {
         } catch (IllegalArgumentException e) {
             answer.fail(GrpcStatus.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
-            LOG.error("{} failed", procedure.name(), e);
+            LOG.error("Procedure {} failed", procedure.name(), e);
             answer.fail(GrpcStatus.INTERNAL, Procedure.INTERNAL_ERROR);
         }
     }
 
-    /** Brings the outcome back to the context of the call, and sends it there when it is its turn. */
+    /** Dispatches the result to the call's context and sends it through the connection's response queue. */
     private static final class CallAnswer<A extends Message> implements Answer<A>, Runnable {
         private final String procedure;
         private final ControlCounters counters;
@@ -378,16 +386,16 @@ public final class ControlVerticle extends VerticleBase {
         private final ResponseQueue responses;
         private final GrpcServerResponse<?, A> response;
 
-        /** What is added to the message before it is sent. */
+        /** Post-processes the response before it is sent. */
         private UnaryOperator<A> complete = UnaryOperator.identity();
 
-        /** Is shown the message at once, even if the caller has gone; null if the call changes nothing. */
+        /** Receives the response immediately, even if the caller has disconnected; null if the call is not audited. */
         private @Nullable Consumer<A> audit;
 
-        /** Is run if the partition has not said what became of the call. */
+        /** Runs if the partition did not report the outcome of the call. */
         private Runnable unanswered = () -> {};
 
-        /** Makes the message; null until the outcome is known. */
+        /** Builds the response; null until the outcome is known. */
         private @Nullable Supplier<A> outcome;
 
         private boolean isGivenUp;
@@ -408,7 +416,7 @@ public final class ControlVerticle extends VerticleBase {
             this.response = response;
         }
 
-        /** The caller has given up. On the context of the call. */
+        /** Handles cancellation by the caller. Must be called on the call's context. */
         void giveUp() {
             isGivenUp = true;
             responses.cancel(this);
@@ -432,12 +440,12 @@ public final class ControlVerticle extends VerticleBase {
             });
         }
 
-        /** Makes a message; if that fails, fails the call and returns null. */
+        /** Builds the response. On error, fails the call and returns null. */
         private @Nullable A make(Supplier<A> message) {
             try {
                 return message.get();
             } catch (RuntimeException e) {
-                LOG.error("the answer to {} could not be made", procedure, e);
+                LOG.error("Failed to build the response for {}", procedure, e);
                 fail(GrpcStatus.INTERNAL, Procedure.INTERNAL_ERROR);
                 return null;
             }
@@ -452,8 +460,8 @@ public final class ControlVerticle extends VerticleBase {
             }
             end(() -> {
                 Future<Void> taken = response.write(made);
-                // The end follows separately: if it waited behind the message, Vert.x would fail when the caller goes.
-                // It precedes the next answer, which the peer may take late.
+                // End the call only after the write completes: Vert.x fails if the caller disconnects while the end is
+                // queued. The end must precede the next response, which the peer may be slow to read.
                 Future<Void> ended = taken.compose(done -> response.end());
                 var unused = responses.sent(made.getSerializedSize(), taken);
                 return ended;
@@ -471,8 +479,8 @@ public final class ControlVerticle extends VerticleBase {
         }
 
         /**
-         * Ends the call. A caller may give up at any time: depending on whether the response knows that yet, it throws
-         * or fails.
+         * Ends the call. The caller may cancel at any time, in which case the response either throws or returns a
+         * failed future, depending on timing.
          */
         private void end(Supplier<Future<Void>> end) {
             try {
@@ -483,7 +491,7 @@ public final class ControlVerticle extends VerticleBase {
         }
 
         private void gone(Throwable cause) {
-            LOG.debug("the caller of {} has gone: {}", procedure, cause.toString());
+            LOG.debug("Caller of {} cancelled or disconnected: {}", procedure, cause.toString());
         }
     }
 }

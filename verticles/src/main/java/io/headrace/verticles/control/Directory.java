@@ -7,19 +7,19 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Tells clients where controllers and segments are. Asked on any thread. */
+/** Locates controllers and segment stores for clients. May be called on any thread. */
 public interface Directory {
 
-    /** All controllers; port 0 stands for the one that is asked. */
+    /** Returns all controller endpoints. Port 0 denotes the local controller's port. */
     List<Endpoint> controllers();
 
     /**
-     * Finds the store that has a segment, or will have it in a moment; empty if there is none at present. Takes up to some seconds while
-     * the segment moves, completes on any thread, and never fails.
+     * Returns the segment store that owns, or is about to own, a segment; empty if there is currently no owner. May
+     * take several seconds while the segment is moving. The stage completes on any thread and never fails.
      */
     CompletionStage<Optional<Endpoint>> storeOf(String segment);
 
-    /** One controller and one store. */
+    /** Returns a directory with one controller and one segment store. */
     static Directory of(Endpoint controller, Endpoint store) {
         return new Directory() {
             @Override

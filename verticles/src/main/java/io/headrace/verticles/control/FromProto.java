@@ -20,7 +20,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Reads protocol messages. What makes no sense is an {@link IllegalArgumentException} that says why. */
+/** Converts Protobuf messages to engine types. Throws {@link IllegalArgumentException} for invalid input. */
 final class FromProto {
     private FromProto() {}
 
@@ -62,7 +62,7 @@ final class FromProto {
     }
 
     private static @Nullable RetentionPolicy retention(io.headrace.codecs.control.RetentionPolicy policy) {
-        // A sender that does not know the field leaves it 0, which means "no upper limit".
+        // Senders that do not support this field leave it at 0, which means no upper limit.
         long max = policy.getRetentionMax() == 0 ? Long.MAX_VALUE : policy.getRetentionMax();
         return switch (policy.getRetentionType()) {
             case UNKNOWN -> null;
@@ -86,7 +86,7 @@ final class FromProto {
                 config.getRolloverSizeBytes());
     }
 
-    /** An empty text stands for no id. */
+    /** Parses a reader group ID. An empty string means no ID. */
     static UUID groupId(String text) {
         if (text.isEmpty()) {
             return ReaderGroupConfiguration.NO_ID;
@@ -94,7 +94,7 @@ final class FromProto {
         try {
             return UUID.fromString(text);
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("a reader group's id is the text of a UUID, not \"" + text + "\"", e);
+            throw new IllegalArgumentException("reader group ID must be a UUID, got \"" + text + "\"", e);
         }
     }
 

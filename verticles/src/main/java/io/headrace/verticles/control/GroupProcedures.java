@@ -17,7 +17,7 @@ import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 import java.util.List;
 
-/** Procedures about reader groups and subscribers. */
+/** Procedures for reader groups and subscribers. */
 final class GroupProcedures {
     private GroupProcedures() {}
 

@@ -16,7 +16,7 @@ import io.headrace.engine.streams.api.StreamReply;
 import java.util.List;
 import java.util.UUID;
 
-/** Procedures that repeat here what has happened at the source of a mirror. */
+/** Procedures that replicate changes from a mirror's source to this server. */
 final class MirrorProcedures {
     private MirrorProcedures() {}
 
@@ -55,7 +55,7 @@ final class MirrorProcedures {
         try {
             return UUID.fromString(text);
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("a mirror's id is the text of a UUID, not \"" + text + "\"", e);
+            throw new IllegalArgumentException("mirror ID must be a UUID, got \"" + text + "\"", e);
         }
     }
 
@@ -81,7 +81,7 @@ final class MirrorProcedures {
             case SEAL -> new MirrorStep.Seal();
             case RELEASE -> new MirrorStep.Release();
             case STEP_NOT_SET ->
-                throw new IllegalArgumentException("the step is missing, or one that this version does not know");
+                throw new IllegalArgumentException("mirror step is missing or not supported by this version");
         };
     }
 

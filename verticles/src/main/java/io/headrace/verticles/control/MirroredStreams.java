@@ -9,19 +9,22 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** What mirrors have said lately about how far their streams are behind, for metrics. Not durable. Thread-safe. */
+/** Tracks the stream lag recently reported by mirrors, for metrics. Not durable. Thread-safe. */
 public final class MirroredStreams {
     private static final int MAX_STREAMS = 1_000;
 
-    /** Mirrors report more often. What is older is from one that has ended, or that reports to another node now. */
+    /**
+     * Longer than the reporting interval. An expired report is from a mirror that has stopped or now reports to another
+     * node.
+     */
     private static final long LIFE_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     /**
-     * How far a stream is behind its source.
+     * The replication lag of a stream.
      *
-     * @param stream {@code scope/stream}
-     * @param missingBytes that the source has and this server has not
-     * @param behindSeconds since it last had everything
+     * @param stream the stream name, as {@code scope/stream}
+     * @param missingBytes the number of source bytes not yet copied to this server
+     * @param behindSeconds the time since the stream was last caught up
      */
     public record Lag(String stream, long missingBytes, double behindSeconds) {}
 
@@ -46,7 +49,7 @@ public final class MirroredStreams {
         return now - noted.nanos > LIFE_NANOS;
     }
 
-    /** Of each mirrored stream; at most a thousand. */
+    /** Returns the lag of each mirrored stream, for up to 1,000 streams. */
     public List<Lag> lags() {
         long now = System.nanoTime();
         return streams.values().stream()

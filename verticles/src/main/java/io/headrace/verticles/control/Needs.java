@@ -52,16 +52,17 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Which permission each procedure needs: those of Pravega 0.13, with its default that readers of a group need no more than to
- * read. What a procedure returns may be less than its permission allows: lists have only what the caller may see.
+ * Defines the permissions that each procedure requires. They follow Pravega 0.13, including its default that reader
+ * group members need only read permission. Results may be restricted further: listings contain only the resources
+ * visible to the caller.
  */
 final class Needs {
     private final Level readers;
     private final Map<String, Need> table;
 
-    /** What the calls of a procedure need. */
+    /** The permission requirement of one procedure. */
     interface Need {
-        /** A permission that the call needs and the caller lacks; empty if he may make it. */
+        /** Returns a required permission that the caller lacks, or empty if the call is authorized. */
         Optional<Permission> missing(Message request, Principal by);
     }
 
@@ -71,16 +72,16 @@ final class Needs {
         this.table = table();
     }
 
-    /** A procedure that anybody may call, so that clients find the controllers. */
+    /** Returns whether a procedure needs no authentication. This applies only to controller discovery. */
     static boolean isOpen(String procedure) {
         return procedure.equals("getControllerServerList");
     }
 
-    /** @throws IllegalStateException if it has no row */
+    /** @throws IllegalStateException if no requirement is defined for the procedure */
     Need of(String procedure) {
         Need needs = table.get(procedure);
         if (needs == null) {
-            throw new IllegalStateException("nobody has said who may call " + procedure);
+            throw new IllegalStateException("no required permission is defined for procedure " + procedure);
         }
         return needs;
     }
@@ -118,7 +119,7 @@ final class Needs {
                         "listKeyValueTablesInScope",
                         KVTablesInScopeRequest.class,
                         request -> read(scope(request.getScope().getScope()))),
-                //
+                // Streams
                 row("createStream", StreamConfig.class, request -> createStream(request.getStreamInfo())),
                 row("updateStream", StreamConfig.class, request -> update(served(request.getStreamInfo()))),
                 row("truncateStream", StreamCut.class, request -> update(stream(request.getStreamInfo()))),
@@ -133,7 +134,7 @@ final class Needs {
                         TimestampFromWriter.class,
                         request -> update(stream(request.getPosition().getStreamInfo()))),
                 row("removeWriter", RemoveWriterRequest.class, request -> update(stream(request.getStream()))),
-                //
+                // Segments
                 new Row("getDelegationToken", (request, by) -> missingForToken((StreamInfo) request, by)),
                 row("getURI", SegmentId.class, request -> read(served(request.getStreamInfo()))),
                 row("getCurrentSegments", StreamInfo.class, request -> withToken(served(request), request)),
@@ -158,7 +159,7 @@ final class Needs {
                 row("isStreamCutValid", StreamCut.class, request -> read(stream(request.getStreamInfo()))),
                 row("getTimesOfCut", StreamCut.class, request -> read(stream(request.getStreamInfo()))),
                 row("getEventsFrom", StreamCut.class, request -> read(stream(request.getStreamInfo()))),
-                //
+                // Transactions
                 row("createTransaction", CreateTxnRequest.class, request -> update(stream(request.getStreamInfo()))),
                 row("commitTransaction", TxnRequest.class, request -> update(stream(request.getStreamInfo()))),
                 row("abortTransaction", TxnRequest.class, request -> update(stream(request.getStreamInfo()))),
@@ -172,7 +173,7 @@ final class Needs {
                 row("prepareTransaction", PrepareTxnRequest.class, request -> update(stream(request.getStreamInfo()))),
                 row("commitTransactions", CommitTxnsRequest.class, request -> update(stream(request.getStreamInfo()))),
                 row("abortTransactions", AbortTxnsRequest.class, request -> update(stream(request.getStreamInfo()))),
-                //
+                // Reader groups
                 allOf("createReaderGroup", ReaderGroupConfiguration.class, this::ofGroup),
                 allOf("updateReaderGroup", ReaderGroupConfiguration.class, this::ofGroup),
                 row("getReaderGroupConfig", ReaderGroupInfo.class, request -> read(scope(request.getScope()))),
@@ -185,13 +186,13 @@ final class Needs {
                         "updateSubscriberStreamCut",
                         SubscriberStreamCut.class,
                         request -> update(stream(request.getStreamCut().getStreamInfo()))),
-                //
+                // Mirrors and diagnostics
                 row("mirrorStream", MirrorStep.class, request -> update(ROOT)),
                 row("listProblems", ProblemsRequest.class, request -> update(ROOT)),
                 row("getMirror", StreamInfo.class, request -> update(ROOT)),
                 row("noteMirrorLags", MirrorLags.class, request -> update(ROOT)),
                 row("mirrorReaderGroup", ReaderGroupConfiguration.class, request -> update(ROOT)),
-                //
+                // Key-value tables
                 row("createKeyValueTable", KeyValueTableConfig.class, request -> update(scope(request.getScope()))),
                 row(
                         "getCurrentSegmentsKeyValueTable",
@@ -210,22 +211,22 @@ final class Needs {
         return Map.copyOf(rows);
     }
 
-    /** An internal stream stands for what it belongs to; in Pravega it does so only for some procedures. */
+    /** Maps an internal stream to its parent resource. Pravega does this only for some procedures. */
     private static Resource stream(StreamInfo info) {
         return Resource.servedBy(info.getScope(), info.getStream());
     }
 
-    /** Tables are asked for like streams. */
+    /** Resolves a name that may also denote a table, because clients address tables like streams. */
     private static Resource served(StreamInfo info) {
         return Resource.ofSegments(info.getScope(), info.getStream());
     }
 
-    /** Clients create the stream that a reader group keeps its state in. */
+    /** Requires only reader permission for reader group state streams, because clients create those themselves. */
     private Permission createStream(StreamInfo info) {
         return Names.isReaderGroupStream(info.getStream()) ? ofReader(info.getScope()) : update(scope(info.getScope()));
     }
 
-    /** The name may be that of a stream or of a table, and the token is for what he may do with either. */
+    /** The name may denote a stream or a table; the token covers the caller's permissions on both. */
     private Optional<Permission> missingForToken(StreamInfo info, Principal by) {
         boolean hasAny = Stream.of(info.getStream(), Names.tableStream(info.getStream()))
                 .anyMatch(stream -> by.levelOfSegments(info.getScope(), stream, readers) != Level.NONE);
@@ -233,7 +234,10 @@ final class Needs {
         return hasAny ? Optional.empty() : Optional.of(new Permission(served(info), least));
     }
 
-    /** Unlike in Pravega its streams count, too: a group can keep their data from being deleted. */
+    /**
+     * Unlike Pravega, also requires read permission on the group's streams, because a group can prevent their data from
+     * being deleted.
+     */
     private Stream<Permission> ofGroup(ReaderGroupConfiguration group) {
         Stream<Permission> streams = Stream.concat(
                         group.getStartingStreamCutsList().stream(), group.getEndingStreamCutsList().stream())
@@ -241,7 +245,10 @@ final class Needs {
         return Stream.concat(ofMember(group.getScope(), group.getReaderGroupName()), streams);
     }
 
-    /** Unlike in Pravega the scope is not enough: its readers could take each other's groups away. */
+    /**
+     * Unlike Pravega, also requires permission on the group itself. Otherwise readers in a scope could remove each
+     * other's groups.
+     */
     private Stream<Permission> ofMember(String scope, String group) {
         return Stream.of(ofReader(scope), new Permission(Resource.readerGroup(scope, group), readers));
     }
@@ -250,7 +257,7 @@ final class Needs {
         return new Permission(scope(scope), readers);
     }
 
-    /** Clients that do not say that they need no token get one with which they may write. */
+    /** Requires update permission unless the client opts out of a token, because the token allows writing. */
     private static Permission withToken(Resource resource, StreamInfo info) {
         return info.getAccessOperation() == StreamInfo.AccessOperation.NONE ? read(resource) : update(resource);
     }

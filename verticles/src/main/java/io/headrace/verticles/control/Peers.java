@@ -25,13 +25,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the connections of the control face: limits their number, and closes or refuses what no client would send.
- * Each such case is logged, at a limited rate.
+ * Manages connections to the controller listener: limits their number, and rejects or disconnects peers that send
+ * invalid input. Violations are logged with rate limiting.
  */
 final class Peers {
     private static final int LOG_LINES_PER_INTERVAL = 20;
 
-    /** Time for the last answers to reach the peer. */
+    /** Grace period for the final responses to reach the peer. */
     private static final long LAST_ANSWERS_MILLIS = 1_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(Peers.class);
@@ -49,12 +49,12 @@ final class Peers {
         this.idleSeconds = options.idleSeconds();
     }
 
-    /** Counts all connections of the port. */
+    /** Returns the connection limiter of this listener. */
     ConnectionLimit limit() {
         return limit;
     }
 
-    /** Called when a connection has been made, before any request is read from it. */
+    /** Sets up a new connection before any request is read from it. */
     void accept(HttpConnection connection) {
         if (!limit.tryReserve(connection.remoteAddress())) {
             var unused = connection.close();
@@ -74,57 +74,51 @@ final class Peers {
 
     private void tooManyCalls(HttpConnection connection, long bytes) {
         log.warn(
-                "closed the connection from {}: its unfinished calls have {} bytes, more than there is room for",
+                "Closed connection from {}: in-flight calls use {} bytes, which exceeds the memory" + " limit",
                 connection.remoteAddress(),
                 bytes);
         Channel channel = Channels.of(connection);
-        // After the rest of what was just read has been handled.
+        // Defer the close until the rest of the current read has been processed.
         channel.eventLoop().execute(() -> Channels.abort(channel));
     }
 
     /**
-     * Logs why a connection has failed. Vert.x closes one on which HTTP/2 is broken; a peer that has gone is not an
-     * error.
+     * Logs a connection failure. Vert.x closes the connection on HTTP/2 protocol errors; a disconnect by the peer is
+     * not an error.
      */
     private void failed(HttpConnection connection, boolean isHttp2, Throwable cause) {
         if (isHttp2 && !(cause instanceof IOException)) {
-            log.warn(
-                    "closed the connection from {}: {}",
-                    connection.remoteAddress(),
-                    String.valueOf(cause.getMessage()));
+            log.warn("Closed connection from {}: {}", connection.remoteAddress(), String.valueOf(cause.getMessage()));
         } else {
-            LOG.debug("connection from {}: {}", connection.remoteAddress(), cause.toString());
+            LOG.debug("Error on connection from {}: {}", connection.remoteAddress(), cause.toString());
         }
     }
 
-    /** Refuses data that is not HTTP/1 and does not begin like HTTP/2. */
+    /** Rejects input that is neither HTTP/1 nor an HTTP/2 preface. */
     void notHttp(HttpServerRequest request) {
         Throwable cause = request.decoderResult().cause();
-        answerAndClose(request, 400, "it is not HTTP" + (cause == null ? "" : ": " + cause.getMessage()));
+        answerAndClose(request, 400, "invalid HTTP request" + (cause == null ? "" : ": " + cause.getMessage()));
     }
 
     /**
-     * Refuses an HTTP request that is not gRPC. Over HTTP/2 the connection stays open: some clients, such as that of
-     * Java, drop an answer that they have received if the connection ends right behind it.
+     * Rejects a non-gRPC HTTP request. HTTP/2 connections stay open, because some clients, including the JDK's, discard
+     * a response if the connection closes immediately after it.
      */
     void notGrpc(HttpServerRequest request) {
         String reason =
-                "this is the gRPC port of a Headrace controller; point a Pravega client at it (tcp://host:port)";
+                "this is the gRPC port of a Headrace controller; connect with a Pravega client" + " (tcp://host:port)";
         if (request.version() == HttpVersion.HTTP_2) {
-            log.warn("refused a request from {}: {}", request.remoteAddress(), reason);
+            log.warn("Rejected request from {}: {}", request.remoteAddress(), reason);
             var unused = answer(request.response().setStatusCode(415), reason);
         } else {
             answerAndClose(request, 415, reason);
         }
     }
 
-    /**
-     * Refuses a call with compressed messages, which clients send only when they are told to. The connection stays
-     * open.
-     */
+    /** Rejects a call with compressed messages, which clients send only if configured to. The connection stays open. */
     void compressed(HttpServerRequest request) {
-        String reason = "compressed messages are not accepted";
-        log.warn("refused a call from {}: {}", request.remoteAddress(), reason);
+        String reason = "compressed messages are not supported";
+        log.warn("Rejected call from {}: {}", request.remoteAddress(), reason);
         var unused = request.response()
                 .putHeader(HttpHeaders.CONTENT_TYPE, "application/grpc")
                 .putHeader(GrpcHeaderNames.GRPC_STATUS, GrpcStatus.UNIMPLEMENTED.toString())
@@ -134,7 +128,7 @@ final class Peers {
     }
 
     private void answerAndClose(HttpServerRequest request, int status, String reason) {
-        log.warn("closed the connection from {}: {}", request.remoteAddress(), reason);
+        log.warn("Closed connection from {}: {}", request.remoteAddress(), reason);
         answer(request.response().setStatusCode(status).putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE), reason)
                 .onComplete(done -> end(request.connection()));
     }
@@ -145,22 +139,22 @@ final class Peers {
     }
 
     /**
-     * Refuses a message that is too large or not of the expected type. One that is too large also ends the connection,
+     * Rejects a message that is oversized or of the wrong type. An oversized message also closes the connection,
      * because the rest of it would still arrive.
      */
     void invalid(String procedure, GrpcServerRequest<?, ?> call, InvalidMessageException cause) {
         HttpConnection connection = call.connection();
         if (cause instanceof MessageSizeOverflowException large) {
-            String reason =
-                    "a message has " + large.messageSize() + " bytes, more than " + ControlVerticle.MESSAGE_BYTES_MAX;
-            log.warn("closed the connection from {}: {}, to {}", connection.remoteAddress(), reason, procedure);
+            String reason = "message size of " + large.messageSize() + " bytes exceeds the limit of "
+                    + ControlVerticle.MESSAGE_BYTES_MAX;
+            log.warn("Closed connection from {}: {} (procedure {})", connection.remoteAddress(), reason, procedure);
             call.response()
                     .status(GrpcStatus.RESOURCE_EXHAUSTED)
                     .statusMessage(reason)
                     .end()
                     .onComplete(done -> end(connection));
         } else {
-            log.warn("refused a message from {}: it is no request to {}", connection.remoteAddress(), procedure);
+            log.warn("Rejected message from {}: not a valid {} request", connection.remoteAddress(), procedure);
             call.response().cancel();
         }
     }

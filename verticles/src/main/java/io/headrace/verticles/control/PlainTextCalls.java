@@ -33,23 +33,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers calls in plain text at an encrypted port. Clients with {@code pravegas://} ask there who the controllers are, before they
- * use TLS. All other calls are refused, with what to do instead: otherwise clients would retry them for a minute and a half. None
- * of them reaches the procedures.
+ * Handles plaintext calls on a TLS port. Clients configured with {@code pravegas://} discover the controllers in
+ * plaintext before switching to TLS. All other calls are rejected with a hint to use TLS; otherwise clients would retry
+ * them for 90 seconds. No plaintext call reaches the procedures.
  */
 final class PlainTextCalls implements PlainText {
-    static final String REFUSAL = "this controller speaks TLS only: connect to tls://host:port";
+    static final String REFUSAL = "this controller requires TLS: connect to tls://host:port";
 
     private static final Logger LOG = LoggerFactory.getLogger(PlainTextCalls.class);
     private static final int LOG_LINES_PER_INTERVAL = 5;
 
-    /** What every HTTP/2 connection begins with. */
+    /** The start of the HTTP/2 connection preface. */
     private static final ByteBuf PREFACE =
             Unpooled.unreleasableBuffer(Unpooled.copiedBuffer("PRI ", StandardCharsets.US_ASCII));
 
     private static final String LIST = ControlVerticle.SERVICE.pathOf("getControllerServerList");
 
-    /** At a time, over one connection. */
+    /** Maximum number of concurrent calls per connection. */
     private static final int CALLS = 10;
 
     private static final int HEADER_BYTES = 8 << 10;
@@ -61,10 +61,10 @@ final class PlainTextCalls implements PlainText {
     private final LogLimiter log = new LogLimiter(LOG, LOG_LINES_PER_INTERVAL);
 
     /**
-     * Listens nowhere by itself.
+     * Creates the handler. It does not bind a port.
      *
-     * @param idleSeconds a connection is closed after this time without traffic
-     * @param controllers called on any event loop
+     * @param idleSeconds the connection idle timeout
+     * @param controllers supplies the controller list; called on any event loop
      */
     PlainTextCalls(ConnectionLimit limit, int idleSeconds, Supplier<ServerResponse> controllers) {
         this.limit = limit;
@@ -100,7 +100,7 @@ final class PlainTextCalls implements PlainText {
         }
     }
 
-    /** Closes connections that are idle or broken. */
+    /** Closes the connection on idle timeout or error. */
     private static final class End extends ChannelInboundHandlerAdapter {
         @Override
         public void userEventTriggered(ChannelHandlerContext here, Object event) {
@@ -111,12 +111,12 @@ final class PlainTextCalls implements PlainText {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext here, Throwable cause) {
-            LOG.debug("connection from {}: {}", here.channel().remoteAddress(), cause.toString());
+            LOG.debug("Error on connection from {}: {}", here.channel().remoteAddress(), cause.toString());
             Channels.abort(here.channel());
         }
     }
 
-    /** Answers when the request has ended; what is in it does not matter. */
+    /** Responds once the request is complete. The request body is ignored. */
     private final class Call extends ChannelInboundHandlerAdapter {
         private String path = "";
 
@@ -132,7 +132,7 @@ final class PlainTextCalls implements PlainText {
             }
             ReferenceCountUtil.release(frame);
             if (!here.channel().parent().isWritable()) {
-                // It asks, and does not take the answers.
+                // The peer is sending requests without reading the responses.
                 Channels.abort(here.channel().parent());
             } else if (isEnd) {
                 answer(here);
@@ -143,7 +143,7 @@ final class PlainTextCalls implements PlainText {
             Http2Headers headers = new DefaultHttp2Headers().status("200").set("content-type", "application/grpc");
             if (path.equals(LIST)) {
                 byte[] message = controllers.get().toByteArray();
-                // Behind a byte that says that it is not compressed, and its length.
+                // gRPC framing: compression flag, length, message.
                 ByteBuf framed = Unpooled.buffer(5 + message.length)
                         .writeByte(0)
                         .writeInt(message.length)
@@ -155,10 +155,9 @@ final class PlainTextCalls implements PlainText {
                         new DefaultHttp2HeadersFrame(status(new DefaultHttp2Headers(), GrpcStatus.OK), true));
             } else {
                 log.warn(
-                        "refused a call from {}: it came in plain text, and this port is encrypted; the client has to use"
-                                + " tls://",
+                        "Rejected plaintext call from {} on a TLS port; the client must use tls://",
                         here.channel().parent().remoteAddress());
-                // The only status that says so and that no client retries.
+                // This is the only applicable status that clients do not retry.
                 status(headers, GrpcStatus.UNAUTHENTICATED).set("grpc-message", REFUSAL);
                 send(here, new DefaultHttp2HeadersFrame(headers, true));
             }

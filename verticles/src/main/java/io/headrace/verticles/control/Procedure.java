@@ -17,35 +17,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One remote procedure.
+ * A gRPC procedure.
  *
- * @param name as in the service's description
- * @param request default instance of the request's type
- * @param response default instance of the response's type
+ * @param name the method name in the service definition
+ * @param request the default instance of the request type
+ * @param response the default instance of the response type
  */
 record Procedure<Q extends Message, A extends Message>(String name, Q request, A response, Body<Q, A> body) {
-    /** Sent to clients after an error of the server, whose details are in the log. */
+    /** The message sent to clients on a server error. Details are only logged. */
     static final String INTERNAL_ERROR = "internal error";
 
     private static final Logger LOG = LoggerFactory.getLogger(Procedure.class);
 
-    /** What a procedure does. Called on an event loop; an {@link IllegalArgumentException} means a bad request. */
+    /** Implements a procedure. Called on an event loop; an {@link IllegalArgumentException} indicates a bad request. */
     interface Body<Q, A> {
         void call(Q request, Principal by, Answer<A> answer);
     }
 
-    /** Where commands go; the reply may come on any thread. */
+    /** The destination for commands. The reply may arrive on any thread. */
     interface Target {
         void submit(StreamCommand command, ReplyTo<StreamReply> replyTo);
     }
 
-    /** A procedure that is answered without asking a partition. */
+    /** Creates a procedure that responds without involving a partition. */
     static <Q extends Message, A extends Message> Procedure<Q, A> local(
             String name, Q request, A response, Function<Q, A> body) {
         return new Procedure<>(name, request, response, (message, by, answer) -> answer.ok(() -> body.apply(message)));
     }
 
-    /** A procedure that one command to a partition answers with a reply of type {@code reply}. */
+    /** Creates a procedure that submits one command to a partition and expects a reply of type {@code reply}. */
     static <Q extends Message, A extends Message, R extends StreamReply> Procedure<Q, A> command(
             Target target,
             String name,
@@ -64,12 +64,12 @@ record Procedure<Q extends Message, A extends Message>(String name, Q request, A
     }
 
     /**
-     * A procedure that lists names, a page at a time, and only those that the caller may see. To clients an empty page is the
-     * end, so it goes on until it has one of them.
+     * Creates a paginated procedure that lists the names visible to the caller. Clients stop at an empty page, so pages
+     * with no visible names are skipped.
      *
-     * @param toCommand makes the command for the page behind a token
-     * @param token of the request
-     * @param resource what a name stands for
+     * @param toCommand creates the command for the page after a continuation token
+     * @param token extracts the continuation token from the request
+     * @param resource maps a name to its resource
      */
     static <Q extends Message, A extends Message> Procedure<Q, A> listing(
             Target target,
@@ -100,13 +100,13 @@ record Procedure<Q extends Message, A extends Message>(String name, Q request, A
         });
     }
 
-    /** A page with some of its names. */
+    /** Returns a copy of the page with only the matching names. */
     static StreamReply.NamePage only(StreamReply.NamePage page, Predicate<String> isSeen) {
         return new StreamReply.NamePage(
                 page.status(), page.names().stream().filter(isSeen).toList(), page.token());
     }
 
-    /** Passes a reply of the expected type to {@code onReply}, and answers with an error status otherwise. */
+    /** Passes a reply of the expected type to {@code onReply}, and otherwise responds with an error status. */
     static <A, R extends StreamReply> ReplyTo<StreamReply> replyTo(
             Class<R> expected, Answer<A> answer, Consumer<R> onReply) {
         return new ReplyTo<>() {
@@ -115,8 +115,8 @@ record Procedure<Q extends Message, A extends Message>(String name, Q request, A
                 try {
                     sortOut(reply);
                 } catch (RuntimeException e) {
-                    // The exception must not reach the partition, which has others to answer.
-                    LOG.error("a reply could not be handed on: {}", reply, e);
+                    // Do not propagate the exception to the partition, which has other replies to deliver.
+                    LOG.error("Failed to dispatch reply {}", reply, e);
                     answer.fail(GrpcStatus.INTERNAL, INTERNAL_ERROR);
                 }
             }

@@ -8,15 +8,15 @@ import io.netty.util.AttributeKey;
 import io.vertx.core.Future;
 
 /**
- * Sends the responses of one connection, and holds them back while the peer has much to take. Waiting responses are not
- * encoded yet, because a message that names all segments of a stream has some megabytes. HTTP/2 bounds their number, as
- * it bounds the number of calls. Confined to the event loop of the port.
+ * Sends the responses for one connection, and queues them while too much data is unsent. Queued responses are not yet
+ * encoded, because a message that lists all segments of a stream can be several megabytes. The HTTP/2 limit on
+ * concurrent calls bounds the queue length. Confined to the listener's event loop.
  */
 final class ResponseQueue {
     private static final AttributeKey<ResponseQueue> RESPONSES = AttributeKey.valueOf(ResponseQueue.class, "responses");
     private static final long MAX_UNSENT_BYTES = 1 << 20;
 
-    /** A response that is not made if the connection ends before its turn. */
+    /** A queued response. It is skipped if the connection closes first. */
     private record Waiting(Channel peer, Runnable response) implements Runnable {
         @Override
         public void run() {
@@ -42,23 +42,23 @@ final class ResponseQueue {
         return queue;
     }
 
-    /** Queues a response, to be encoded and {@linkplain #sent sent} when it is its turn. */
+    /** Queues a response to be encoded and {@linkplain #sent sent} in order. */
     void add(Runnable response) {
         unsent.reserve(0, new Waiting(peer, response));
     }
 
     /**
-     * Drops a waiting response whose caller has cancelled. Cancelled calls no longer count for the limit of HTTP/2, so
-     * their responses would add up.
+     * Drops the queued response of a cancelled call. Cancelled calls do not count toward the HTTP/2 limit, so their
+     * responses would otherwise accumulate.
      */
     void cancel(Runnable response) {
         unsent.cancel(0, new Waiting(peer, response));
     }
 
     /**
-     * Counts bytes that were sent until the peer has taken them.
+     * Counts written bytes as unsent until the write completes.
      *
-     * @param taken completes when the peer has taken them, or its connection has ended
+     * @param taken completes when the write finishes or the connection closes
      * @return {@code taken}
      */
     Future<Void> sent(long bytes, Future<Void> taken) {

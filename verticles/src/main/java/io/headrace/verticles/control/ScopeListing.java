@@ -12,9 +12,9 @@ import io.headrace.verticles.host.Partitions;
 import java.util.List;
 
 /**
- * Lists scopes over all {@code streams} partitions, one after the other. A token is {@code partition/token of that
- * partition}; the client stops at the first empty page, so an exhausted partition is followed by the next at once, and so is
- * a page of which the caller may see nothing.
+ * Lists the scopes of all {@code streams} partitions in sequence. Continuation tokens have the form
+ * {@code partition/partitionToken}. Clients stop at the first empty page, so exhausted partitions and pages with no
+ * visible scopes are skipped.
  */
 final class ScopeListing implements Procedure.Body<ScopesRequest, ScopesResponse> {
     private final Partitions<StreamCommand, StreamReply> streams;
@@ -35,10 +35,10 @@ final class ScopeListing implements Procedure.Body<ScopesRequest, ScopesResponse
         try {
             partition = slash < 1 ? -1 : Integer.parseInt(token.substring(0, slash));
         } catch (NumberFormatException e) {
-            // Refused below, like any other token that is not ours.
+            // Rejected below, like any other invalid token.
         }
         if (partition < 0) {
-            throw new IllegalArgumentException("\"" + token + "\" is not a continuation token of this service");
+            throw new IllegalArgumentException("invalid continuation token \"" + token + "\"");
         }
         list(partition, token.substring(slash + 1), by, answer);
     }

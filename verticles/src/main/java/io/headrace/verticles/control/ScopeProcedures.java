@@ -17,7 +17,7 @@ import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.security.Resource;
 import java.util.List;
 
-/** Procedures about scopes and what is in them. */
+/** Procedures for scopes and their contents. */
 final class ScopeProcedures {
     private ScopeProcedures() {}
 

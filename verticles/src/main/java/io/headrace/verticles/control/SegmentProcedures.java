@@ -30,16 +30,16 @@ import io.vertx.grpc.common.GrpcStatus;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Procedures that find segments and the nodes that serve them. */
+/** Procedures that look up segments and the nodes that serve them. */
 final class SegmentProcedures {
     private SegmentProcedures() {}
 
     /**
-     * All procedures of this class.
+     * Returns all segment procedures.
      *
-     * @param controllers the addresses of all controllers
-     * @param directory finds the store that has a segment
-     * @param access issues the tokens that stores ask for
+     * @param controllers supplies the endpoints of all controllers
+     * @param directory locates the segment store that owns a segment
+     * @param access issues delegation tokens for segment stores
      */
     static List<Procedure<?, ?>> all(
             Procedure.Target target, Supplier<List<Endpoint>> controllers, Directory directory, StoreAccess access) {
@@ -106,7 +106,7 @@ final class SegmentProcedures {
                                 .putAllCut(reply.cut().offsets())
                                 .build()),
                 successors(target, "getSegmentsImmediatelyFollowing"),
-                // Older clients know it by a misspelt name.
+                // Older clients use this misspelled name.
                 successors(target, "getSegmentsImmediatlyFollowing"),
                 command(
                         target,
@@ -172,17 +172,18 @@ final class SegmentProcedures {
     private static void find(Directory directory, SegmentId request, Answer<NodeUri> answer) {
         StreamInfo stream = request.getStreamInfo();
         String scope = stream.getScope().isEmpty() ? "" : stream.getScope() + "/";
-        // The segment need not exist. Its epoch does not matter for where it would be.
+        // The segment need not exist, and its epoch does not affect its location.
         String segment = scope + stream.getStream() + "/" + SegmentName.numberOf(request.getSegmentId());
         directory
                 .storeOf(segment)
                 .thenAccept(found -> found.ifPresentOrElse(
                         store -> answer.ok(() -> node(store)),
                         () -> answer.fail(
-                                GrpcStatus.UNAVAILABLE, "no store has " + segment + " at present: try again")));
+                                GrpcStatus.UNAVAILABLE,
+                                "no segment store currently owns " + segment + "; retry later")));
     }
 
-    /** Where the controllers are. */
+    /** Builds the controller list response. */
     static ServerResponse list(List<Endpoint> controllers) {
         return ServerResponse.newBuilder()
                 .addAllNodeURI(controllers.stream().map(SegmentProcedures::node).toList())

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Gives callers the tokens that segment stores ask for. */
+/** Issues the delegation tokens that segment stores require. */
 final class StoreAccess {
     private final Access access;
 
@@ -29,9 +29,10 @@ final class StoreAccess {
     }
 
     /**
-     * Answers a call for a token. The name may be that of a stream or of a table, which need not exist: the token is for what
-     * the caller may use. Who asks to write and may only read gets a token to read, because the store's refusal reaches a
-     * program at once, and that of a controller after a minute and a half.
+     * Handles a delegation token request. The name may denote a stream or a table and need not exist; the token
+     * reflects the caller's permissions. A read-only caller that requests write access receives a read token, because a
+     * denial by the segment store reaches the application immediately, whereas a denial by the controller takes 90
+     * seconds.
      */
     void token(StreamInfo request, Principal by, Answer<DelegationToken> answer) {
         String token = access.storeToken(by, levels(request, by));
@@ -52,8 +53,8 @@ final class StoreAccess {
         return levels;
     }
 
-    /** Adds a token to a response that has a field for it: older clients ask for none. */
-    @SuppressWarnings("unchecked") // A builder makes what it was made from.
+    /** Adds a token to any response that has a token field, because older clients do not request tokens separately. */
+    @SuppressWarnings("unchecked") // toBuilder() preserves the message type.
     <A extends Message> A withToken(A response, Message request, Principal by) {
         FieldDescriptor field = response.getDescriptorForType().findFieldByName("delegationToken");
         StreamInfo stream = field == null ? null : streamOf(request);

@@ -24,7 +24,7 @@ import io.headrace.engine.streams.api.StreamReply;
 import java.util.List;
 import java.util.Set;
 
-/** Procedures that create, change and end streams. */
+/** Procedures that create, update, seal and delete streams. */
 final class StreamProcedures {
     private StreamProcedures() {}
 

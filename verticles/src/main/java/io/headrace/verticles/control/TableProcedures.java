@@ -18,7 +18,7 @@ import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.security.Resource;
 import java.util.List;
 
-/** Procedures about key-value tables. */
+/** Procedures for key-value tables. */
 final class TableProcedures {
     private TableProcedures() {}
 

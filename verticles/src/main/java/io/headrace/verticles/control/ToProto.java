@@ -27,7 +27,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Writes protocol messages. */
+/** Converts engine types to Protobuf messages. */
 final class ToProto {
     private ToProto() {}
 
@@ -43,10 +43,10 @@ final class ToProto {
     }
 
     /**
-     * Names a segment.
+     * Builds a segment ID.
      *
-     * @param stream as a request had it. Only its names are copied: unknown fields in it may have megabytes, and an
-     *     answer thousands of segments
+     * @param stream the stream from the request. Only its names are copied, because it may carry megabytes of unknown
+     *     fields and a response may list thousands of segments
      */
     static SegmentId segmentId(StreamInfo stream, long id) {
         return SegmentId.newBuilder()
@@ -77,8 +77,8 @@ final class ToProto {
     }
 
     /**
-     * Offsets to begin reading at. A segment that the cut does not reach begins at 0, because to clients a negative
-     * offset means that a segment has been read to its end.
+     * Returns the start offsets for reading. A segment that the stream cut does not reach starts at 0, because clients
+     * interpret a negative offset as a fully read segment.
      */
     static SegmentsAtTime head(StreamInfo stream, StreamCut cut) {
         SegmentsAtTime.Builder head = SegmentsAtTime.newBuilder();
@@ -131,7 +131,7 @@ final class ToProto {
                 .build();
     }
 
-    /** Without a configuration, the empty message that the protocol wants in its place. */
+    /** Converts a reader group configuration. Null maps to the empty message, as the protocol requires. */
     static io.headrace.codecs.control.ReaderGroupConfiguration readerGroup(
             String scope, String group, @Nullable ReaderGroupConfiguration configuration) {
         if (configuration == null) {

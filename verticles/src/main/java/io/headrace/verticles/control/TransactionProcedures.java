@@ -27,7 +27,7 @@ import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 import java.util.List;
 
-/** Procedures about transactions. */
+/** Procedures for transactions. */
 final class TransactionProcedures {
     private TransactionProcedures() {}
 

@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The control face: the Pravega controller's gRPC service over the {@code streams} partitions. Runs on the event loops
- * of its HTTP server; holds no state of its own and must never block. A procedure is one line of a table: how its
- * request becomes a command, and how the reply becomes its response. Another table ({@code Needs}) says which
- * permission it needs.
+ * The controller listener: implements the Pravega controller gRPC service on top of the {@code streams} partitions. It
+ * runs on the event loops of its HTTP server, is stateless, and must never block. Each procedure is a table entry that
+ * maps the request to a command and the reply to a response. A second table ({@code Needs}) defines the required
+ * permissions.
  *
- * <p>Replies wait unencoded while the peer does not take the previous ones. A peer loses its connection when it has
- * sent more for unfinished calls than there is room for ({@code CallsInFlight}).
+ * <p>Responses are queued unencoded until the peer has read the previous ones. A peer is disconnected if its in-flight
+ * calls exceed the memory limit ({@code CallsInFlight}).
  */
 @NullMarked
 package io.headrace.verticles.control;

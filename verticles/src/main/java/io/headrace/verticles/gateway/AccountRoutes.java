@@ -19,7 +19,10 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Lists and changes accounts, as {@code headrace user} does. Passwords come in bodies only, and leave nowhere. */
+/**
+ * HTTP routes for account management, equivalent to {@code headrace user}. Passwords are accepted only in request
+ * bodies and are never exposed.
+ */
 final class AccountRoutes {
     private static final Logger LOG = LoggerFactory.getLogger(AccountRoutes.class);
     private static final String ACCOUNTS = "/v1/accounts";
@@ -107,9 +110,9 @@ final class AccountRoutes {
         if (cause instanceof IllegalArgumentException) {
             return ProblemException.badRequest(message);
         } else if (cause instanceof RefusedException) {
-            return new ProblemException(503, "too many accounts are being changed at the moment: try again");
+            return new ProblemException(503, "too many concurrent account updates; retry later");
         }
-        LOG.error("the accounts could not be changed", cause);
-        return new ProblemException(500, "the file of accounts cannot be changed: the server's log says why");
+        LOG.error("Failed to update the accounts file", cause);
+        return new ProblemException(500, "failed to update the accounts file; see the server log for details");
     }
 }

@@ -25,11 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves administration over HTTP, with the paths and JSON of Pravega's REST interface and some additions. Errors are
- * problem details (RFC 9457).
+ * The HTTP admin API, a superset of Pravega's REST API. Errors are returned as problem details (RFC 9457).
  *
- * <p>Lists come in pages. If, and only if, there are more names, an answer has a {@code continuationToken}, to be sent as
- * a parameter of the same name for the next page.
+ * <p>Lists are paginated. A response contains a {@code continuationToken} if and only if more names remain; pass it as
+ * the query parameter of the same name to fetch the next page.
  */
 public final class AdminApi {
     private static final Logger LOG = LoggerFactory.getLogger(AdminApi.class);
@@ -41,7 +40,7 @@ public final class AdminApi {
         this.partitions = partitions;
     }
 
-    /** Adds the routes, each below {@code /v1}. */
+    /** Registers the routes under {@code /v1}. */
     public static void mount(Router router, Vertx vertx, Partitions<StreamCommand, StreamReply> streams, Login login) {
         new AdminApi(new StreamPartitions(vertx, streams)).mount(router, login);
     }
@@ -60,9 +59,7 @@ public final class AdminApi {
         refuseOtherMethods(router);
     }
 
-    /**
-     * Answers 405 to other methods on every path that is known by now, including those that other classes have added.
-     */
+    /** Responds with 405 to unsupported methods on all paths registered so far, including those of other classes. */
     private static void refuseOtherMethods(Router router) {
         SortedMap<String, SortedSet<String>> methods = new TreeMap<>();
         for (Route route : router.getRoutes()) {
@@ -77,27 +74,27 @@ public final class AdminApi {
             String allowed = String.join(", ", known);
             context.response().putHeader("Allow", allowed);
             throw new ProblemException(
-                    405, "the method " + context.request().method() + " is not supported here: use " + allowed);
+                    405, "method " + context.request().method() + " is not allowed on this path; use " + allowed);
         }));
     }
 
     /**
-     * Refuses bodies that are not JSON. The type of a form is accepted, too, because {@code curl} sends it by default.
+     * Rejects non-JSON content types. The form content type is also accepted because {@code curl} sends it by default.
      */
     private static void checkType(RoutingContext context) {
         String type = context.request().getHeader("Content-Type");
         if (type != null
                 && !type.startsWith("application/json")
                 && !type.startsWith("application/x-www-form-urlencoded")) {
-            throw new ProblemException(415, "the body must be application/json, not " + type);
+            throw new ProblemException(415, "Content-Type must be application/json, got " + type);
         }
         context.next();
     }
 
     /**
-     * An answer.
+     * An HTTP response.
      *
-     * @param json its body; empty if it has none
+     * @param json the body, or an empty string if there is none
      */
     record Answer(int status, String json) {
         static Answer ok(JsonObject body) {
@@ -117,7 +114,7 @@ public final class AdminApi {
         }
     }
 
-    /** Adds a route whose handler answers later. */
+    /** Registers a route with an asynchronous handler. */
     void route(Router router, HttpMethod method, String path, Function<RoutingContext, Future<Answer>> handler) {
         router.route(method, path).handler(context -> handler.apply(context)
                 .onSuccess(answer -> end(context, answer))
@@ -142,7 +139,7 @@ public final class AdminApi {
         if (context.failure() instanceof ProblemException problem) {
             HttpAnswers.problem(context.request(), problem.status(), String.valueOf(problem.getMessage()));
         } else if (context.statusCode() == 413) {
-            HttpAnswers.problem(context.request(), 413, "a body can have at most " + MAX_BODY_BYTES + " bytes here");
+            HttpAnswers.problem(context.request(), 413, "request body must be at most " + MAX_BODY_BYTES + " bytes");
         } else {
             LOG.error("{} {}", context.request().method(), context.request().path(), context.failure());
             HttpAnswers.problem(context.request(), 500, "internal error");
@@ -161,7 +158,7 @@ public final class AdminApi {
         return new StreamName(scope(context), context.pathParam("stream"));
     }
 
-    /** A parameter of the query; empty if it is not given. */
+    /** Returns a query parameter, or an empty string if it is absent. */
     static String parameter(RoutingContext context, String name) {
         return Query.parameter(context, name, "");
     }
@@ -170,7 +167,7 @@ public final class AdminApi {
         return parameter(context, "continuationToken");
     }
 
-    /** A page of objects that have nothing but a name. */
+    /** Creates a response with a page of name-only objects. */
     static Answer page(String list, String field, NameLists.Page page) {
         return Answer.ok(page(
                 list,

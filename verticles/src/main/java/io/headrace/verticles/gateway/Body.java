@@ -10,7 +10,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A JSON object that a peer has sent. Errors name the wrong field. */
+/** Provides validated access to a JSON request object. Errors name the invalid field. */
 public final class Body {
     private final JsonObject json;
     private final String path;
@@ -24,16 +24,17 @@ public final class Body {
         try {
             return new Body(new JsonObject(text == null || text.isBlank() ? "{}" : text), "");
         } catch (DecodeException e) {
-            throw ProblemException.badRequest("the body is not a JSON object: " + firstLine(e));
+            throw ProblemException.badRequest("body is not a JSON object: " + firstLine(e));
         }
     }
 
-    /** Refuses all other fields: they are likely to be misspelt. */
+    /** Rejects unknown fields, which are probably typos. */
     public Body only(Set<String> known) {
         for (String name : json.fieldNames()) {
             if (!known.contains(name)) {
                 throw ProblemException.badField(
-                        path + name, "is not a known field; known are " + String.join(", ", new TreeSet<>(known)));
+                        path + name,
+                        "is not a known field; expected one of " + String.join(", ", new TreeSet<>(known)));
             }
         }
         return this;
@@ -54,18 +55,18 @@ public final class Body {
         return json.containsKey(name);
     }
 
-    /** A whole number within bounds. A missing one counts as 0. */
+    /** Returns an integer field within the given inclusive range. A missing field is treated as 0. */
     public long number(String name, long min, long max) {
         Object value = json.getValue(name, 0);
         boolean whole = value instanceof Integer || value instanceof Long;
         if (!whole || ((Number) value).longValue() < min || ((Number) value).longValue() > max) {
             throw ProblemException.badField(
-                    path + name, "must be a whole number from " + min + " to " + max + ", not " + json.getValue(name));
+                    path + name, "must be an integer between " + min + " and " + max + ", got " + json.getValue(name));
         }
         return ((Number) value).longValue();
     }
 
-    /** True or false; false if it is not given. */
+    /** Returns a boolean field, or false if it is absent. */
     public boolean flag(String name) {
         if (json.getValue(name, false) instanceof Boolean flag) {
             return flag;
@@ -80,18 +81,18 @@ public final class Body {
             return texts;
         }
         if (!(value instanceof JsonArray array)) {
-            throw ProblemException.badField(path + name, "must be a list of strings");
+            throw ProblemException.badField(path + name, "must be an array of strings");
         }
         for (Object element : array) {
             if (!(element instanceof String text)) {
-                throw ProblemException.badField(path + name, "must be a list of strings, not " + element);
+                throw ProblemException.badField(path + name, "must be an array of strings, but contains " + element);
             }
             texts.add(text);
         }
         return texts;
     }
 
-    /** An object in this one; null if it is not given. */
+    /** Returns a nested object, or null if it is absent. */
     public @Nullable Body object(String name) {
         Object value = json.getValue(name);
         if (value == null) {
@@ -103,7 +104,7 @@ public final class Body {
         return new Body(object, path + name + ".");
     }
 
-    /** The constant that a text names. */
+    /** Returns the enum constant named by a string field. */
     public <E extends Enum<E>> E constant(String name, Class<E> type) {
         String text = text(name);
         for (E constant : type.getEnumConstants()) {
@@ -112,7 +113,7 @@ public final class Body {
             }
         }
         throw ProblemException.badField(
-                path + name, "is \"" + text + "\"; it can be " + Arrays.toString(type.getEnumConstants()));
+                path + name, "must be one of " + Arrays.toString(type.getEnumConstants()) + ", got \"" + text + "\"");
     }
 
     private static String firstLine(DecodeException e) {

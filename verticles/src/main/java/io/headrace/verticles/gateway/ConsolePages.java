@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The web console: a page at {@code /} that uses {@code /v1}, {@code /health} and {@code /metrics}, as any other program could. Its
- * files are built from {@code verticles/console}.
+ * Serves the web console at {@code /}. The console uses only the public {@code /v1}, {@code /health} and
+ * {@code /metrics} endpoints. Its files are built from {@code verticles/console}.
  */
 public final class ConsolePages {
-    /** Allows nothing external and nothing inline, so that data from a stream cannot become a part of the page. */
+    /** Forbids external and inline content, so that stream data cannot be injected into the page. */
     private static final String POLICY =
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
                     + "form-action 'none'; frame-ancestors 'none'";
@@ -26,7 +26,7 @@ public final class ConsolePages {
 
     private ConsolePages() {}
 
-    /** Adds the page and its parts, which stay in memory. */
+    /** Registers routes for the page and its assets, which are kept in memory. */
     public static void mount(Router router) {
         serve(router, "/", "index.html");
         FILES.forEach(name -> serve(router, "/console/" + name, name));
@@ -41,7 +41,7 @@ public final class ConsolePages {
                     .putHeader("Content-Security-Policy", POLICY)
                     .putHeader("X-Content-Type-Options", "nosniff")
                     .putHeader("Referrer-Policy", "no-referrer")
-                    // Another version of the server has other files.
+                    // The files change between server versions.
                     .putHeader("Cache-Control", "no-cache");
             var unused = HttpAnswers.end(context.request(), text);
         });

@@ -10,14 +10,14 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 
-/** Writes answers to HTTP requests. To be called on the event loop of the request. */
+/** Writes HTTP responses. Must be called on the request's event loop. */
 public final class HttpAnswers {
     private static final String JSON = "application/json";
     private static final String PROBLEM = "application/problem+json";
 
     private HttpAnswers() {}
 
-    /** Answers with JSON. Completes when the peer has taken the answer. */
+    /** Sends a JSON response. The future completes when the response has been written to the socket. */
     public static Future<Void> json(HttpServerRequest request, int status, JsonObject body) {
         return json(request, status, body.encodePrettily());
     }
@@ -26,7 +26,7 @@ public final class HttpAnswers {
         return end(request, status, JSON, json);
     }
 
-    /** Answers with an error, as problem details (RFC 9457). */
+    /** Sends an error response as problem details (RFC 9457). */
     public static void problem(HttpServerRequest request, int status, String detail) {
         JsonObject body = new JsonObject()
                 .put("title", HttpResponseStatus.valueOf(status).reasonPhrase())
@@ -37,7 +37,7 @@ public final class HttpAnswers {
 
     private static Future<Void> end(HttpServerRequest request, int status, String type, String json) {
         if (request.response().ended()) {
-            // It has had its answer when its deadline was over.
+            // A timeout response has already been sent.
             return Future.succeededFuture();
         }
         String text = json + "\n";
@@ -50,7 +50,7 @@ public final class HttpAnswers {
         return end(request, text);
     }
 
-    /** Ends an answer. Completes when the peer has taken it. */
+    /** Ends the response. The future completes when it has been written to the socket. */
     public static Future<Void> end(HttpServerRequest request, String text) {
         return UnsentBytes.count(
                 Channels.of(request.connection()),

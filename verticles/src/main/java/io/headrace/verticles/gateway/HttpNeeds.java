@@ -13,33 +13,36 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Which permission a request needs.
+ * The permission that an HTTP request requires.
  *
- * @param isOpen whether anybody may make it
+ * @param isOpen whether the request is allowed without authentication
  */
 record HttpNeeds(boolean isOpen, Permission permission) {
-    /** Whoever has logged in. */
+    /** Satisfied by any authenticated principal. */
     private static final Permission ANY = new Permission(Resource.ROOT, Level.NONE);
 
     private static final HttpNeeds OPEN = new HttpNeeds(true, ANY);
     private static final Set<HttpMethod> READING = Set.of(HttpMethod.GET, HttpMethod.HEAD);
 
-    /** For programs that see whether a server is well, and tell nothing else. */
+    /** Health probe paths, which expose only the health status. */
     private static final List<String> PROBES =
             List.of("/ping", "/health/live", "/health/ready", "/v1/health", "/v1/health/*");
 
-    /** Each message on a socket needs permissions of its own. A search finds what somebody may see. */
+    /**
+     * Paths that require only authentication. WebSocket messages are authorized individually, and search results are
+     * filtered.
+     */
     private static final Set<String> FOR_ANY =
             Set.of("/v1/search", "/v1/socket", "/v1/openapi.json", "/v1/asyncapi.json");
 
-    /** @param path as the router has it; its parts are still encoded */
+    /** @param path the router's normalized path, with segments still percent-encoded */
     static HttpNeeds of(HttpMethod method, String path) {
-        // Browsers ask without credentials whether a page of another server may call this one.
+        // Browsers send CORS preflight requests without credentials.
         if (isProbe(path) || method.equals(HttpMethod.OPTIONS)) {
             return OPEN;
         }
         boolean reads = READING.contains(method);
-        // The console asks for a login itself.
+        // The console shows its own login form.
         if (path.equals("/") || path.startsWith("/console/") || path.equals("/v1/login")) {
             return OPEN;
         }

@@ -37,22 +37,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks at the HTTP port who somebody is and what he may do, before any other route sees the request. Programs send their
- * credentials with each request. The console asks for them once and begins a session, whose cookie the browser sends with
- * everything that a page asks for, event streams and WebSockets included.
+ * Authenticates and authorizes HTTP requests before any other route handles them. API clients send credentials with
+ * each request. The console logs in once to create a session; the browser then sends the session cookie with all
+ * requests, including event streams and WebSockets.
  *
- * <p>What lasts longer than an answer is ended when the permission for it is gone. On the event loop of the port only.
+ * <p>Long-lived requests are terminated when their permission is revoked. Confined to the gateway's event loop.
  */
 public final class Login {
     private static final Logger LOG = LoggerFactory.getLogger(Login.class);
     private static final int LOG_LINES_PER_INTERVAL = 20;
     private static final int CHECK_MILLIS = 1_000;
     private static final int TURN_MILLIS = 100;
-    private static final String FORBIDDEN = "you are not allowed to do that";
+    private static final String FORBIDDEN = "permission denied";
     private static final String PRINCIPAL = Login.class.getName();
     private static final String LOGIN = Login.class.getName() + ".login";
 
-    /** Something that goes on for as long as somebody may have it. */
+    /** A long-lived operation that must end when its permission is revoked. */
     private record Lasting(Principal principal, Permission permission, Runnable end) {}
 
     private final Access access;
@@ -66,7 +66,7 @@ public final class Login {
         this.shares = new Shares(access);
     }
 
-    /** Adds the check. To be called before other routes are added, on the event loop that the server will listen on. */
+    /** Registers the handler. Must be called before other routes are added, on the HTTP server's event loop. */
     public static Login mount(Router router, Vertx vertx, Access access) {
         Login login = new Login(access);
         if (access != Access.OPEN) {
@@ -77,22 +77,23 @@ public final class Login {
         return login;
     }
 
-    /** Who has made a request. */
+    /** Returns the principal of a request. */
     public static Principal of(RoutingContext context) {
         Principal principal = context.get(PRINCIPAL);
         return principal == null ? Access.ANYBODY : principal;
     }
 
-    /** What decides about a request. */
+    /** Returns the access service that authorizes a request. */
     static Access access(RoutingContext context) {
         Login login = context.get(LOGIN);
         return login == null ? Access.OPEN : login.access;
     }
 
     /**
-     * Checks a permission that the path of a request does not tell, but its body or what it is about. On the event loop of the port.
+     * Checks a permission that depends on the request body or target rather than on the path. Must be called on the
+     * gateway's event loop.
      *
-     * @throws ProblemException if whoever has made the request lacks it
+     * @throws ProblemException if the caller lacks the permission
      */
     public static void require(RoutingContext context, Permission needed) {
         Login login = context.get(LOGIN);
@@ -102,9 +103,9 @@ public final class Login {
     }
 
     /**
-     * Checks a permission; a refusal is logged, and noted in the audit.
+     * Checks a permission. Denials are logged and audited.
      *
-     * @throws ProblemException if he lacks it
+     * @throws ProblemException if the principal lacks the permission
      */
     public void require(Origin from, Principal by, String operation, Permission needed) {
         if (!needed.isOf(by)) {
@@ -123,16 +124,16 @@ public final class Login {
     }
 
     /**
-     * Has a change noted in the audit when it has succeeded or is in doubt, whether or not its client is still there to hear that.
+     * Audits a change once it succeeds or its outcome is in doubt, even if the client has disconnected.
      *
-     * @param procedure of the controller that does the same
-     * @return the change
+     * @param procedure the name of the equivalent controller procedure
+     * @return the given future
      */
     public static <T> Future<T> changes(RoutingContext context, String procedure, Resource resource, Future<T> change) {
         return changes(context, procedure, resource, change, result -> true);
     }
 
-    /** As the other, for a request that may succeed without changing anything. */
+    /** Audits a request that may succeed without changing anything, as determined by {@code hasChanged}. */
     public static <T> Future<T> changes(
             RoutingContext context, String procedure, Resource resource, Future<T> change, Predicate<T> hasChanged) {
         Login login = context.get(LOGIN);
@@ -186,8 +187,7 @@ public final class Login {
     }
 
     /**
-     * Begins a session for somebody who uses a browser; fails with a {@link ProblemException}, and changes nothing, if these are not
-     * his credentials.
+     * Starts a browser session. If the credentials are invalid, fails with {@link ProblemException} and has no effect.
      */
     Future<Principal> begin(RoutingContext context, String user, String password) {
         if (access == Access.OPEN) {
@@ -201,7 +201,10 @@ public final class Login {
         });
     }
 
-    /** Who has made a request that anybody may make; {@link Access#NOBODY} if he does not say. */
+    /**
+     * Identifies the caller of a public endpoint. The result is {@link Access#NOBODY} if the request has no
+     * credentials.
+     */
     Future<Principal> who(RoutingContext context) {
         if (access == Access.OPEN) {
             return Future.succeededFuture(Access.ANYBODY);
@@ -216,7 +219,7 @@ public final class Login {
         var unused = access.logIn(authorization)
                 .whenComplete((principal, failure) -> loop.runOnContext(nothing -> {
                     if (isTooLate(context)) {
-                        done.fail(new ProblemException(503, "the login took too long"));
+                        done.fail(new ProblemException(503, "login timed out"));
                     } else if (failure == null) {
                         done.complete(principal);
                     } else {
@@ -227,7 +230,7 @@ public final class Login {
         return done.future();
     }
 
-    /** Whether a request has had its answer while it waited, because its deadline was over, or its client has gone. */
+    /** Returns whether the request has timed out or the client has disconnected. */
     private static boolean isTooLate(RoutingContext context) {
         return context.response().ended() || context.response().closed();
     }
@@ -237,7 +240,7 @@ public final class Login {
         return header != null ? header : sessions.authorization(request);
     }
 
-    /** Ends the session that a request belongs to, if there is one. */
+    /** Ends the request's session, if any. */
     void end(RoutingContext context) {
         sessions.end(context.request());
     }
@@ -286,7 +289,11 @@ public final class Login {
 
     private void refused(Origin from, Principal by, String operation, Permission needed) {
         log.warn(
-                "{} may not {}: it needs {}, and he has {}", by.id(), operation, needed, by.levelOf(needed.resource()));
+                "Authorization failed for {} on {}: requires {}, has {}",
+                by.id(),
+                operation,
+                needed,
+                by.levelOf(needed.resource()));
         access.audit().add(AuditEvent.refused(from, by, operation, needed));
     }
 
@@ -295,19 +302,19 @@ public final class Login {
         HttpAnswers.problem(context.request(), problem.status(), String.valueOf(problem.getMessage()));
     }
 
-    /** Notes that a login has failed, and says what the client is told. */
+    /** Records a failed login and returns the error to send to the client. */
     private ProblemException problem(RoutingContext context, @Nullable Throwable cause) {
         if (!(cause instanceof RefusedException refused)) {
-            LOG.error("a login failed", cause);
+            LOG.error("Unexpected error during authentication", cause);
             return new ProblemException(500, "internal error");
         }
         String message = String.valueOf(refused.getMessage());
         if (refused.reason() == RefusedException.Reason.BUSY) {
             return new ProblemException(503, message);
         }
-        log.warn("somebody may not {} {}: {}", context.request().method(), context.normalizedPath(), message);
+        log.warn("Authentication failed for {} {}: {}", context.request().method(), context.normalizedPath(), message);
         access.audit().add(AuditEvent.loginRefused(from(context), refused.user(), message));
-        // For Basic a browser would ask by itself, in front of the page that is about to do so.
+        // A Basic challenge would open the browser's own login dialog on top of the console's form.
         boolean isPage = "empty".equals(context.request().getHeader("Sec-Fetch-Dest"));
         context.response()
                 .putHeader(
@@ -317,12 +324,12 @@ public final class Login {
     }
 
     /**
-     * Has something ended when its permission is gone.
+     * Runs {@code end} when the permission is revoked.
      *
-     * @return to be run when it has ended by itself
+     * @return a callback that cancels the watch; run it when the operation ends normally
      */
     public Runnable watch(Principal principal, Permission permission, Runnable end) {
-        // Nobody can lose the level NONE; and a request that becomes a WebSocket, which needs no more, never ends.
+        // Level NONE cannot be revoked. WebSocket upgrades require only NONE and never end, so their watch would leak.
         if (access == Access.OPEN || permission.level() == Level.NONE) {
             return () -> {};
         }

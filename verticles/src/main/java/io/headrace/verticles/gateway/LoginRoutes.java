@@ -14,7 +14,7 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
 
-/** Logs people in and out who use a browser, and tells them who they are. */
+/** HTTP routes for browser login and logout, and for querying the current principal. */
 final class LoginRoutes {
     private static final String LOGIN = "/v1/login";
 

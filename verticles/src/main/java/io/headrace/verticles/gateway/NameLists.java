@@ -15,20 +15,20 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Lists names in pages. Each page but the last one is full, and only the last one has no token, whatever names are not
- * shown: some programs stop at an empty page, and others take the first one for the whole list.
+ * Lists names in pages. Regardless of filtering, every page but the last is full and has a continuation token, because
+ * some clients stop at an empty page and others treat the first page as the whole list.
  */
 final class NameLists {
     private static final String INTERNAL = "_";
 
-    /** Comes after all internal names and before those that begin with a small letter. */
+    /** Sorts after all internal names and before names that start with a lowercase letter. */
     private static final String AFTER_INTERNAL = "`";
 
     private final StreamPartitions partitions;
     private final int pageSize;
     private final Principal principal;
 
-    /** @param pageSize names in a page, 1 to {@link StreamCommand#MAX_PAGE} */
+    /** @param pageSize the number of names per page, from 1 to {@link StreamCommand#MAX_PAGE} */
     NameLists(StreamPartitions partitions, int pageSize) {
         this(partitions, pageSize, Access.ANYBODY);
     }
@@ -39,7 +39,7 @@ final class NameLists {
         this.principal = principal;
     }
 
-    /** The same lists with only what somebody may see. */
+    /** Returns a view restricted to the resources that the given principal may read. */
     NameLists seenBy(Principal other) {
         return new NameLists(partitions, pageSize, other);
     }
@@ -51,18 +51,18 @@ final class NameLists {
     /**
      * A page of names.
      *
-     * @param token to ask for the next page; empty if there is none
+     * @param token the continuation token, or an empty string on the last page
      */
     record Page(List<String> names, String token) {}
 
     /**
-     * Some names in the order of the listing.
+     * A run of unfiltered names, in listing order.
      *
-     * @param next the listing goes on behind this name; empty if these were the last ones
+     * @param next the name to continue after, or an empty string at the end of the listing
      */
     private record Part(List<String> names, String next) {}
 
-    /** Scopes of all partitions, one partition after the other. A token is {@code partition/scope}. */
+    /** Lists scopes, one partition at a time. Tokens have the form {@code partition/scope}. */
     Future<Page> scopes(String token) {
         return page(
                         token.isEmpty() ? "0/" : token,
@@ -94,7 +94,7 @@ final class NameLists {
                 });
     }
 
-    /** Streams of users. */
+    /** Lists streams, excluding internal ones. */
     Future<Page> userStreams(String scope, String token) {
         return page(
                 token,
@@ -113,7 +113,7 @@ final class NameLists {
         return streamsWith("", scope, token);
     }
 
-    /** Reader groups, by the streams that hold their states. */
+    /** Lists reader groups by scanning their state streams. */
     Future<Page> groups(String scope, String token) {
         String prefix = Names.readerGroupStream("");
         return streamsWith(prefix, scope, token)
@@ -124,7 +124,7 @@ final class NameLists {
                         page.token()));
     }
 
-    /** Streams whose names are longer than a prefix and begin with it. */
+    /** Lists streams whose names have the given proper prefix. */
     private Future<Page> streamsWith(String prefix, String scope, String token) {
         return page(
                 token.compareTo(prefix) < 0 ? prefix : token,
@@ -160,7 +160,7 @@ final class NameLists {
         return extend(new ArrayList<>(), after, listing, isShown);
     }
 
-    /** Adds names until there is one more than the page can have, or no more. */
+    /** Fetches names until the page overflows or the listing ends. */
     private Future<Page> extend(
             List<String> page, String after, Function<String, Future<Part>> listing, Predicate<String> isShown) {
         return listing.apply(after).compose(part -> {

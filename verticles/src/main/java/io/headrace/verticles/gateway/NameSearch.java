@@ -16,11 +16,11 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Finds streams, reader groups and key-value tables of all scopes by parts of their names, or streams by a tag, for somebody
- * who may see them. Looks at so many names at most that it answers within a moment.
+ * Searches all scopes for streams, reader groups and key-value tables by name substring, or for streams by tag. Returns
+ * only resources that the principal may read. The number of names scanned is limited to bound latency.
  */
 final class NameSearch {
-    /** What can be found. */
+    /** The searchable resource types. */
     enum Kind {
         STREAM,
         GROUP,
@@ -34,7 +34,7 @@ final class NameSearch {
     private static final String TAG = "tag:";
     private static final int SCOPES_AT_A_TIME = 16;
 
-    /** Pages of names, of {@link StreamCommand#MAX_PAGE} each. */
+    /** Maximum number of pages to scan, each with up to {@link StreamCommand#MAX_PAGE} names. */
     private static final int MAX_PAGES = 4_000;
 
     private final StreamPartitions partitions;
@@ -49,10 +49,10 @@ final class NameSearch {
     private boolean isComplete = true;
 
     /**
-     * A search that has not begun.
+     * Creates a search without starting it.
      *
-     * @param text words that {@code scope/name} has to have, in any case; {@code tag:WORD} for streams with this tag
-     * @param limit results; one more is never looked for
+     * @param text words that {@code scope/name} must contain, ignoring case; {@code tag:WORD} selects streams by tag
+     * @param limit the maximum number of results
      */
     NameSearch(StreamPartitions partitions, Principal principal, String text, List<Kind> kinds, int limit) {
         this.partitions = partitions;

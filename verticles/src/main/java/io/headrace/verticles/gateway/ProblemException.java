@@ -3,14 +3,18 @@ package io.headrace.verticles.gateway;
 
 import org.jspecify.annotations.Nullable;
 
-/** A request cannot be answered as asked. The message is for whoever sent it. */
+/** Fails a request with an HTTP error status. The message is returned to the client. */
 public final class ProblemException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final int status;
     private final @Nullable String field;
 
-    /** @param status of HTTP, 400 to 599 */
+    /**
+     * Creates an exception.
+     *
+     * @param status the HTTP status, from 400 to 599
+     */
     public ProblemException(int status, String detail) {
         this(status, null, detail);
     }
@@ -25,7 +29,7 @@ public final class ProblemException extends RuntimeException {
         return new ProblemException(400, detail);
     }
 
-    /** A single field of the request is wrong. The detail begins with its name. */
+    /** Creates a 400 error for an invalid field. The field name is prepended to the detail. */
     public static ProblemException badField(String field, String detail) {
         return new ProblemException(400, field, field + " " + detail);
     }
@@ -34,7 +38,7 @@ public final class ProblemException extends RuntimeException {
         return status;
     }
 
-    /** The field that is wrong, if it is one. */
+    /** Returns the name of the invalid field, or null if the error is not specific to a field. */
     public @Nullable String field() {
         return field;
     }

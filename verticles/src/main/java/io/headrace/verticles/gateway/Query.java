@@ -3,11 +3,11 @@ package io.headrace.verticles.gateway;
 
 import io.vertx.ext.web.RoutingContext;
 
-/** The parameters behind the question mark of an address. */
+/** Reads URL query parameters. */
 public final class Query {
     private Query() {}
 
-    /** The first value of a parameter, decoded; {@code byDefault} if it is not given. */
+    /** Returns the first decoded value of a parameter, or {@code byDefault} if it is absent. */
     public static String parameter(RoutingContext context, String name, String byDefault) {
         return context.queryParams().contains(name) ? context.queryParams().get(name) : byDefault;
     }

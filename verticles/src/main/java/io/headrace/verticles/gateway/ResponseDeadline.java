@@ -8,19 +8,22 @@ import java.time.Duration;
 import java.util.function.Supplier;
 
 /**
- * Answers requests that the server cannot serve in time, before their clients or the proxies between give up. Most of those wait
- * for a minute. The answer also says what keeps the server from serving them, if that is known.
+ * Times out slow requests before clients or proxies do, which is typically after one minute. The error response
+ * includes the cause of the delay, if known.
  */
 public final class ResponseDeadline {
     private static final int UNAVAILABLE = 503;
 
-    /** Limit for requests that change nothing. */
+    /** Timeout for read-only requests. */
     private static final Duration READING = Duration.ofSeconds(30);
 
-    /** Limit for all others. It is longer, because after it nobody knows whether the change was made. */
+    /** Timeout for all other requests. Longer, because a timeout leaves the outcome of a change unknown. */
     private static final Duration CHANGING = Duration.ofSeconds(55);
 
-    /** Deadline for what is done on behalf of a request, so that its own error comes first. */
+    /**
+     * Deadline for calls made on behalf of a request. Shorter than the write timeout, so that the call's own error is
+     * reported.
+     */
     public static final Duration CALLS = Duration.ofSeconds(50);
 
     private final long readingMillis;
@@ -34,9 +37,10 @@ public final class ResponseDeadline {
     }
 
     /**
-     * Watches over all requests below {@code /v1}. Must be called before their routes are added.
+     * Applies the timeouts to all requests under {@code /v1}. Must be called before their routes are added.
      *
-     * @param problem what is wrong with the server, for people; empty if nothing is. Asked on the event loop
+     * @param problem supplies a description of the server's current problem, or an empty string; called on the event
+     *     loop
      */
     public static void mount(Router router, Supplier<String> problem) {
         new ResponseDeadline(READING, CHANGING, problem).mount(router);
@@ -51,9 +55,8 @@ public final class ResponseDeadline {
         boolean changes = !method.equals(HttpMethod.GET) && !method.equals(HttpMethod.HEAD);
         long timer = context.vertx().setTimer(changes ? changingMillis : readingMillis, id -> {
             if (!context.response().headWritten() && !context.response().closed()) {
-                String outcome = changes ? ", and may still carry it out" : "";
-                context.fail(new ProblemException(
-                        UNAVAILABLE, "the server could not answer this request in time" + outcome));
+                String outcome = changes ? ", but may still be applied" : "";
+                context.fail(new ProblemException(UNAVAILABLE, "request timed out" + outcome));
             }
         });
         context.addHeadersEndHandler(nothing -> context.vertx().cancelTimer(timer));

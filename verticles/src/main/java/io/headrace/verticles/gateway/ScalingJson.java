@@ -22,8 +22,8 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * Describes the scaling of a stream as JSON. Durations are in seconds. Segments are named as in their qualified names,
- * since not every JSON reader knows 64-bit numbers.
+ * Converts a stream's scaling state to JSON. Durations are in seconds. Segments are identified by name rather than ID
+ * because not all JSON parsers support 64-bit integers.
  */
 final class ScalingJson {
     private static final double MILLIS = 1000;
@@ -45,8 +45,8 @@ final class ScalingJson {
     }
 
     /**
-     * Past scalings, as Pravega's REST interface tells them: the segments after each, and how many were split and merged.
-     * The first one is the last before the time in question.
+     * Converts the scaling history to Pravega's REST format: the segments after each event, and the split and merge
+     * counts. The first entry is the last event before the requested interval.
      */
     static JsonArray events(List<PastEpoch> epochs) {
         JsonArray events = new JsonArray();
@@ -72,7 +72,7 @@ final class ScalingJson {
                 .put("keyEnd", past.segment().high());
     }
 
-    /** How many segments of one epoch share their keys with several of the other. */
+    /** Counts the segments of one epoch whose key range overlaps several segments of the other. */
     private static long divided(PastEpoch one, PastEpoch other) {
         NavigableSet<Double> bounds = new TreeSet<>();
         other.segments().forEach(past -> bounds.add(past.segment().low()));

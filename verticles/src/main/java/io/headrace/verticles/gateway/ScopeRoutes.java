@@ -13,7 +13,7 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
 
-/** Lists, creates and deletes scopes, and lists the reader groups and tables in them. */
+/** HTTP routes that list, create and delete scopes, and list their reader groups and tables. */
 final class ScopeRoutes {
     private static final String NAME = "scopeName";
 
@@ -58,11 +58,11 @@ final class ScopeRoutes {
                 .ask(new StreamCommand.CreateScope(scope), StreamReply.CreateScopeStatus.class)
                 .map(status -> switch (status) {
                     case SUCCESS -> Answer.created(json(scope));
-                    case SCOPE_EXISTS -> throw new ProblemException(409, "there is a scope " + scope + " already");
+                    case SCOPE_EXISTS -> throw new ProblemException(409, "scope " + scope + " already exists");
                     case INVALID_SCOPE_NAME ->
                         throw ProblemException.badRequest(
-                                "\"" + scope + "\" cannot be the name of a scope: " + Names.rule(Names.MAX_NAME));
-                    case FAILURE -> throw new ProblemException(500, "scope " + scope + " was not created");
+                                "invalid scope name \"" + scope + "\": " + Names.rule(Names.MAX_NAME));
+                    case FAILURE -> throw new ProblemException(500, "failed to create scope " + scope);
                 });
         return Login.changes(context, "createScope", Resource.scope(scope), done);
     }
@@ -87,14 +87,14 @@ final class ScopeRoutes {
                     case SUCCESS -> Answer.nothing();
                     case SCOPE_NOT_FOUND -> throw missing(scope);
                     case SCOPE_NOT_EMPTY ->
-                        throw new ProblemException(412, "scope " + scope + " is not empty: delete what is in it first");
-                    case FAILURE -> throw new ProblemException(500, "scope " + scope + " was not deleted");
+                        throw new ProblemException(412, "scope " + scope + " is not empty; delete its contents first");
+                    case FAILURE -> throw new ProblemException(500, "failed to delete scope " + scope);
                 });
         return Login.changes(context, "deleteScope", Resource.scope(scope), done);
     }
 
     static ProblemException missing(String scope) {
-        return new ProblemException(404, "there is no scope " + scope);
+        return new ProblemException(404, "scope " + scope + " does not exist");
     }
 
     private static JsonObject json(String scope) {

@@ -10,7 +10,7 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.Arrays;
 import java.util.List;
 
-/** Finds what somebody may see, over all scopes. */
+/** HTTP route that searches all scopes for resources that the caller may read. */
 final class SearchRoutes {
     private static final int MAX_RESULTS = 1_000;
     private static final int DEFAULT_RESULTS = 100;
@@ -43,10 +43,10 @@ final class SearchRoutes {
         if (kinds.isEmpty()) {
             throw ProblemException.badField(
                     "kind",
-                    "can be "
+                    "must be one of "
                             + String.join(
                                     ", ",
-                                    Arrays.stream(Kind.values()).map(Kind::text).toList()));
+                                    Arrays.stream(Kind.values()).map(Kind::text).toList()) + ", got \"" + text + "\"");
         }
         return kinds;
     }
@@ -58,9 +58,9 @@ final class SearchRoutes {
                 return limit;
             }
         } catch (NumberFormatException e) {
-            // Refused below.
+            // Rejected below.
         }
         throw ProblemException.badField(
-                "limit", "must be a whole number from 1 to " + MAX_RESULTS + ", not \"" + text + "\"");
+                "limit", "must be an integer between 1 and " + MAX_RESULTS + ", got \"" + text + "\"");
     }
 }

@@ -12,21 +12,21 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the credentials of people who have logged in with a browser, which gets a random cookie instead. They are checked
- * with each request as if it had sent them, so a new password or a removed account ends the session. On one event loop.
+ * Maps random session cookies to the credentials of browser users. The credentials are verified on every request, so
+ * changing the password or removing the account ends the session. Confined to one event loop.
  */
 final class Sessions {
     private static final int MAX = 10_000;
     private static final int TOKEN_BYTES = 32;
 
-    /** After this long without a request a session ends. */
+    /** A session expires after this long without a request. */
     private static final long IDLE_MILLIS = TimeUnit.HOURS.toMillis(12);
 
     private record Session(String authorization, long usedMillis) {}
 
     private final SecureRandom random = new SecureRandom();
 
-    /** By cookie, the one that was used longest ago first. */
+    /** Sessions by cookie value, least recently used first. */
     private final Map<String, Session> sessions = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
@@ -37,7 +37,7 @@ final class Sessions {
         }
     };
 
-    /** Browsers do not tell the cookies of several ports of a host apart. */
+    /** Includes the port, because browsers share cookies across all ports of a host. */
     private static String name(HttpServerRequest request) {
         return "headrace-" + request.localAddress().port();
     }
@@ -51,7 +51,7 @@ final class Sessions {
         request.response().addCookie(cookie(request, text));
     }
 
-    /** Pages of other servers cannot use it, nor can any script read it. */
+    /** Creates a cookie that is hidden from scripts and not sent with cross-site requests. */
     private static Cookie cookie(HttpServerRequest request, String token) {
         return Cookie.cookie(name(request), token)
                 .setPath("/")
@@ -60,7 +60,7 @@ final class Sessions {
                 .setSameSite(CookieSameSite.STRICT);
     }
 
-    /** The credentials that go with a request; null if it belongs to no session. */
+    /** Returns the credentials of the request's session, or null if it has no session. */
     @Nullable
     String authorization(HttpServerRequest request) {
         Cookie cookie = request.getCookie(name(request));

@@ -6,15 +6,15 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
-/** Reads files that lie beside the classes of this package, to be served unchanged. */
+/** Loads static files from this package's classpath resources. */
 public final class StaticFiles {
     private StaticFiles() {}
 
-    /** A whole file; it must be there. */
+    /** Returns the contents of a resource, which must exist. */
     public static String text(String name) {
         try (InputStream in = StaticFiles.class.getResourceAsStream(name)) {
             if (in == null) {
-                throw new IllegalStateException("there is no resource " + name);
+                throw new IllegalStateException("resource " + name + " not found");
             }
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {

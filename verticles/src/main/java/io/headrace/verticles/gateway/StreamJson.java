@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Configurations of streams as JSON, with the names and units of Pravega's administration interface. */
+/** Converts stream configurations to and from JSON, using the field names and units of Pravega's REST API. */
 final class StreamJson {
-    /** Fields of a stream in a request. */
+    /** Fields allowed in a create or update request. */
     static final Set<String> FIELDS = Set.of(
             "scopeName",
             "streamName",
@@ -82,8 +82,7 @@ final class StreamJson {
     }
 
     /**
-     * Rounds up. A client that changes another setting sends this value back, and the stream must not keep less than
-     * before.
+     * Rounds up so that retention does not shrink when a client sends this value back while updating another setting.
      */
     private static long roundedUp(long amount, long unit) {
         return amount / unit + (amount % unit == 0 ? 0 : 1);
@@ -96,12 +95,13 @@ final class StreamJson {
                 .put("minutes", duration.toMinutesPart());
     }
 
-    /** @throws ProblemException 400 if a field makes no sense */
+    /** @throws ProblemException with status 400 if a field is invalid */
     static StreamConfiguration read(Body body) {
         Body scaling = body.object("scalingPolicy");
         if (scaling == null) {
             throw ProblemException.badRequest(
-                    "scalingPolicy is missing, as in {\"type\": \"FIXED_NUM_SEGMENTS\", \"minSegments\": 1}");
+                    "scalingPolicy is required, for example {\"type\": \"FIXED_NUM_SEGMENTS\","
+                            + " \"minSegments\": 1}");
         }
         StreamConfiguration configuration = new StreamConfiguration(
                 readScaling(scaling),
@@ -110,9 +110,10 @@ final class StreamJson {
                 body.texts("streamTags"),
                 body.number("rolloverSizeBytes", 0, Long.MAX_VALUE));
         if (!configuration.isValid()) {
-            throw ProblemException.badRequest("a stream has at most " + StreamConfiguration.MAX_TAGS
+            throw ProblemException.badRequest("invalid stream configuration: at most " + StreamConfiguration.MAX_TAGS
                     + " tags of at most " + StreamConfiguration.MAX_TAG_LENGTH
-                    + " characters, and retentionPolicy.maxValue is not below its value");
+                    + " characters are allowed, and retentionPolicy.maxValue must not be less than"
+                    + " retentionPolicy.value");
         }
         return configuration;
     }
@@ -147,8 +148,8 @@ final class StreamJson {
     }
 
     /**
-     * A time, given in whole days, as an exact period, or as both. Zero counts as not given: generated clients send all fields.
-     * If the two differ, one was changed in what an answer had, and nobody knows which.
+     * Parses a duration given in whole days, as an exact period, or both. Zero means unset, because generated clients
+     * send all fields. Conflicting values are rejected, since it is unknown which one the client edited.
      */
     private static long millis(Body body, String days, String exact) {
         Duration whole = Duration.ofDays(body.number(days, 0, MAX_DAYS));
@@ -159,7 +160,7 @@ final class StreamJson {
         }
         if (!whole.isZero() && whole.toDays() != given.toDays()) {
             throw ProblemException.badRequest("retentionPolicy." + days + " is " + whole.toDays() + " days, but "
-                    + exact + " has " + given.toDays() + ": leave one of them out");
+                    + exact + " is " + given.toDays() + " days; omit one of them");
         }
         return given.toMillis();
     }

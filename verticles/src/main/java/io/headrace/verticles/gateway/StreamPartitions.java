@@ -12,7 +12,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.RoutingContext;
 
-/** The partitions of streams, as a request asks them. Futures complete on the context that asked. */
+/** Sends commands to stream partitions on behalf of HTTP requests. Futures complete on the caller's context. */
 final class StreamPartitions {
     private final Vertx vertx;
     private final Partitions<StreamCommand, StreamReply> streams;
@@ -22,14 +22,14 @@ final class StreamPartitions {
         this.streams = streams;
     }
 
-    /** Fails with a {@link ProblemException} if the reply is not of the type expected. */
+    /** Submits a command. Fails with {@link ProblemException} if the reply is not of the expected type. */
     <R extends StreamReply> Future<R> ask(StreamCommand command, Class<R> expected) {
         Promise<StreamReply> answered = Promise.promise();
         streams.submit(command.scope(), command, replyTo(answered));
         return answered.future().map(reply -> checked(reply, expected));
     }
 
-    /** Fails if whoever has made a request has a quota that does not allow this stream. */
+    /** Fails if creating the stream would exceed the caller's quota. */
     Future<Void> checkQuota(RoutingContext context, StreamName stream) {
         var loop = vertx.getOrCreateContext();
         Promise<Void> allowed = Promise.promise();
@@ -47,15 +47,15 @@ final class StreamPartitions {
         return allowed.future();
     }
 
-    /** How many partitions there are. A scope is in one of them. */
+    /** Returns the number of partitions. Each scope belongs to exactly one. */
     int count() {
         return streams.count();
     }
 
-    /** The first scopes of a partition behind a name. */
+    /** Lists the scopes of a partition that sort after the given name. */
     Future<StreamReply.NamePage> scopes(int partition, String after, int limit) {
         if (partition >= streams.count()) {
-            throw ProblemException.badRequest("this continuationToken is not of this server");
+            throw ProblemException.badRequest("continuationToken was not issued by this server");
         }
         Promise<StreamReply> answered = Promise.promise();
         streams.submit(partition, new StreamCommand.ListScopes(after, limit), replyTo(answered));

@@ -21,17 +21,17 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Lists, creates, changes, seals and deletes streams, and describes their scaling. */
+/** HTTP routes that list, create, update, seal and delete streams, and report their scaling state. */
 final class StreamRoutes {
     private static final String STREAMS = "/v1/scopes/:scope/streams";
     private static final String STREAM = STREAMS + "/:stream";
     private static final String STATE = "streamState";
     private static final String SEALED = "SEALED";
 
-    /** A page ends at this size: a single stream may have tens of thousands of characters, in its tags. */
+    /** Page size limit. A single stream can have tens of thousands of characters in tags. */
     private static final int PAGE_CHARACTERS = 256 << 10;
 
-    /** Streams that are looked up together. In a cluster each such round waits for the log. */
+    /** Number of concurrent stream lookups. In a cluster, each round waits for the log. */
     private static final int STREAMS_AT_A_TIME = 100;
 
     private final StreamPartitions partitions;
@@ -65,7 +65,9 @@ final class StreamRoutes {
                         String tag = AdminApi.parameter(context, "filter_value");
                         yield token -> seen.streamsWithTag(tag, scope, token);
                     }
-                    default -> throw ProblemException.badRequest("filter_type can be tag or showInternalStreams");
+                    default ->
+                        throw ProblemException.badRequest("filter_type must be tag or showInternalStreams, got \""
+                                + AdminApi.parameter(context, "filter_type") + "\"");
                 };
         return list(scope, names, AdminApi.token(context));
     }
@@ -73,20 +75,20 @@ final class StreamRoutes {
     private Future<Answer> list(String scope, Function<String, Future<Page>> names, String token) {
         return names.apply(token)
                 .compose(page -> page(scope, page, 0, new ArrayList<>(), 0))
-                // All streams of the page were deleted meanwhile, and others follow.
+                // Skip to the next page if all streams on this one were deleted concurrently.
                 .compose(page -> page.streams().isEmpty() && !page.token().isEmpty()
                         ? list(scope, names, page.token())
                         : Future.succeededFuture(Answer.ok(AdminApi.page("streams", page.streams(), page.token()))));
     }
 
-    /** @param token as in {@link Page} */
+    /** @param token the continuation token; see {@link Page} */
     private record StreamPage(List<JsonObject> streams, String token) {}
 
     /**
-     * Extends a page, some streams at a time, until it is large enough or has all.
+     * Fills a page in batches until it reaches the size limit or contains all streams.
      *
-     * @param from index of the first name that is not in the page
-     * @param characters size of the page so far
+     * @param from the index of the next name to add
+     * @param characters the current page size
      */
     private Future<StreamPage> page(String scope, Page page, int from, List<JsonObject> streams, long characters) {
         List<String> names = page.names();
@@ -126,12 +128,12 @@ final class StreamRoutes {
                         new StreamCommand.CreateStream(stream, configuration), StreamReply.CreateStreamStatus.class))
                 .map(status -> switch (status) {
                     case SUCCESS -> Answer.created(StreamJson.of(stream, configuration));
-                    case STREAM_EXISTS -> throw new ProblemException(409, "there is a stream " + stream + " already");
+                    case STREAM_EXISTS -> throw new ProblemException(409, "stream " + stream + " already exists");
                     case SCOPE_NOT_FOUND -> throw ScopeRoutes.missing(stream.scope());
                     case INVALID_STREAM_NAME ->
-                        throw ProblemException.badRequest("\"" + stream.stream() + "\" cannot be the name of a stream: "
-                                + Names.rule(Names.MAX_USER_NAME));
-                    case FAILURE -> throw new ProblemException(500, "stream " + stream + " was not created");
+                        throw ProblemException.badRequest(
+                                "invalid stream name \"" + stream.stream() + "\": " + Names.rule(Names.MAX_USER_NAME));
+                    case FAILURE -> throw new ProblemException(500, "failed to create stream " + stream);
                 });
         return changes(context, "createStream", stream, done);
     }
@@ -157,7 +159,7 @@ final class StreamRoutes {
         StreamName stream = AdminApi.stream(context);
         String state = AdminApi.body(context).only(Set.of(STATE)).text(STATE);
         if (!state.equals(SEALED)) {
-            throw ProblemException.badRequest(STATE + " can only become " + SEALED + ", not \"" + state + "\"");
+            throw ProblemException.badRequest(STATE + " must be " + SEALED + ", got \"" + state + "\"");
         }
         Future<Answer> done = partitions
                 .ask(new StreamCommand.SealStream(stream), UpdateStreamStatus.class)
@@ -176,8 +178,8 @@ final class StreamRoutes {
                     case SUCCESS -> Answer.nothing();
                     case STREAM_NOT_FOUND -> throw missing(stream);
                     case STREAM_NOT_SEALED ->
-                        throw new ProblemException(412, "stream " + stream + " is not sealed: seal it first");
-                    case FAILURE -> throw new ProblemException(500, "stream " + stream + " was not deleted");
+                        throw new ProblemException(412, "stream " + stream + " is not sealed; seal it first");
+                    case FAILURE -> throw new ProblemException(500, "failed to delete stream " + stream);
                 });
         return changes(context, "deleteStream", stream, done);
     }
@@ -197,7 +199,7 @@ final class StreamRoutes {
         long from = millis(context, "from");
         long to = millis(context, "to");
         if (from > to) {
-            throw ProblemException.badField("from", "must not be behind to");
+            throw ProblemException.badField("from", "(" + from + ") must not be later than to (" + to + ")");
         }
         return partitions
                 .ask(new StreamCommand.GetEpochs(AdminApi.stream(context), from, to), StreamReply.Epochs.class)
@@ -212,17 +214,16 @@ final class StreamRoutes {
                 return millis;
             }
         } catch (NumberFormatException e) {
-            // Refused below.
+            // Rejected below.
         }
-        throw ProblemException.badField(
-                name, "must be a time in milliseconds since the beginning of 1970, not \"" + text + "\"");
+        throw ProblemException.badField(name, "must be a timestamp in epoch milliseconds, got \"" + text + "\"");
     }
 
     private Future<StreamReply.Configuration> configuration(StreamName stream) {
         return partitions.ask(new StreamCommand.GetStreamConfiguration(stream), StreamReply.Configuration.class);
     }
 
-    /** Skips a stream that was deleted while the list was made. */
+    /** Skips a stream that was deleted during the listing. */
     private static StreamReply.@Nullable Configuration goneMeanwhile(Throwable failure) {
         if (failure instanceof ProblemException problem && problem.status() == 404) {
             return null;
@@ -236,11 +237,11 @@ final class StreamRoutes {
             case STREAM_NOT_FOUND -> throw missing(stream);
             case SCOPE_NOT_FOUND -> throw ScopeRoutes.missing(stream.scope());
             case STREAM_SEALED -> throw new ProblemException(409, "stream " + stream + " is sealed");
-            case FAILURE -> throw new ProblemException(500, "stream " + stream + " was not changed");
+            case FAILURE -> throw new ProblemException(500, "failed to update stream " + stream);
         }
     }
 
     private static ProblemException missing(StreamName stream) {
-        return new ProblemException(404, "there is no stream " + stream);
+        return new ProblemException(404, "stream " + stream + " does not exist");
     }
 }

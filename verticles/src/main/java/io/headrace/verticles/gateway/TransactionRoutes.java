@@ -18,7 +18,7 @@ import java.time.Instant;
 import java.util.Locale;
 import java.util.UUID;
 
-/** Lists the transactions of a stream, and aborts them. */
+/** HTTP routes that list and abort a stream's transactions. */
 final class TransactionRoutes {
     private static final String TRANSACTIONS = "/v1/scopes/:scope/streams/:stream/transactions";
 
@@ -76,16 +76,17 @@ final class TransactionRoutes {
         try {
             transaction = UUID.fromString(id);
         } catch (IllegalArgumentException e) {
-            throw ProblemException.badRequest("\"" + id + "\" is not the id of a transaction");
+            throw ProblemException.badRequest("invalid transaction ID \"" + id + "\"");
         }
         Future<Answer> done = partitions
                 .ask(new StreamCommand.AbortTransaction(stream, transaction), StreamReply.TransactionStatus.class)
                 .map(status -> switch (status) {
                     case SUCCESS -> Answer.nothing();
                     case STREAM_NOT_FOUND, TRANSACTION_NOT_FOUND ->
-                        throw new ProblemException(404, "there is no transaction " + id + " of " + stream);
+                        throw new ProblemException(404, "transaction " + id + " does not exist in stream " + stream);
                     case FAILURE ->
-                        throw new ProblemException(409, "the transaction " + id + " has ended, or is being committed");
+                        throw new ProblemException(
+                                409, "transaction " + id + " has already completed or is being committed");
                 });
         return Login.changes(context, "abortTransaction", Resource.stream(stream.scope(), stream.stream()), done);
     }

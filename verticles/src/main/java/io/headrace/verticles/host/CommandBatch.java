@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/** Commands of one socket read for one partition, in order. They are handed over together. Not thread-safe. */
+/** An ordered batch of commands from one socket read, submitted to one partition as a unit. Not thread-safe. */
 public final class CommandBatch<C, R> {
     private final List<C> commands = new ArrayList<>();
     private final List<ReplyTo<? super R>> replies = new ArrayList<>();

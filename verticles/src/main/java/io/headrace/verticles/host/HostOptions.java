@@ -2,13 +2,14 @@
 package io.headrace.verticles.host;
 
 /**
- * Timing of the partitions of a process, and bounds on the commands that wait for them.
+ * Timing settings and queue limits for local partitions.
  *
- * @param tickMillis time between two ticks of a partition
- * @param firstBackOffMillis backoff before a failed partition is opened again; doubles with each failure in a row
- * @param maxBackOffMillis the longest backoff, and how long a partition must serve before the backoff is reset
- * @param waitingCommands how many commands may wait for a partition that is recovering
- * @param waitingBytes how many bytes these may hold together
+ * @param tickMillis the tick interval
+ * @param firstBackOffMillis the initial backoff before a failed partition is reopened; doubles with each consecutive
+ *     failure
+ * @param maxBackOffMillis the maximum backoff, and the time that a partition must serve before the backoff is reset
+ * @param waitingCommands the maximum number of commands queued for a recovering partition
+ * @param waitingBytes the maximum total size of the queued commands
  */
 public record HostOptions(
         long tickMillis, long firstBackOffMillis, long maxBackOffMillis, int waitingCommands, long waitingBytes) {
@@ -18,10 +19,13 @@ public record HostOptions(
     public HostOptions {
         if (tickMillis < 1 || firstBackOffMillis < 1 || maxBackOffMillis < firstBackOffMillis) {
             throw new IllegalArgumentException(
-                    "times must be at least 1 ms, and maxBackOffMillis not below firstBackOffMillis");
+                    "tick interval and initial backoff must be at least 1 ms, and maximum backoff at"
+                            + " least the initial backoff, got " + tickMillis + ", " + firstBackOffMillis + " and "
+                            + maxBackOffMillis);
         }
         if (waitingCommands < 1 || waitingBytes < 1) {
-            throw new IllegalArgumentException("at least one command must be allowed to wait");
+            throw new IllegalArgumentException("command queue limits must be positive, got " + waitingCommands
+                    + " commands and " + waitingBytes + " bytes");
         }
     }
 }

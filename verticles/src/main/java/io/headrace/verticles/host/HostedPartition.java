@@ -17,33 +17,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps one partition open in this process: when its {@link Partition} fails, a fresh one replaces it. Commands may be
- * submitted from any thread; everything else happens on the partition's event loop.
+ * Keeps one partition open in this process, replacing the {@link Partition} instance when it fails. Commands may be
+ * submitted from any thread; all other work runs on the partition's event loop.
  */
 public final class HostedPartition<C, R> {
     private static final Logger LOG = LoggerFactory.getLogger(HostedPartition.class);
 
-    /** The life cycle of a hosted partition. */
+    /** The lifecycle state of a hosted partition. */
     public enum State {
-        /** Recovering, or waiting to try again: commands wait too. */
+        /** Recovering or waiting to retry. Commands are queued. */
         OPENING,
         SERVING,
-        /** Another process owns the partition: this one has let go for good. */
+        /** Fenced by another process. This state is terminal. */
         FENCED,
         /** Closed by this process. */
         CLOSED
     }
 
     /**
-     * Metrics of a partition, taken several times a second.
+     * Partition metrics, sampled several times per second.
      *
-     * @param committedFrame the newest frame whose effects may be seen
-     * @param heldOutputs replies and other outputs that wait for the log
-     * @param cacheBytes memory held by the frame caches
-     * @param heapTaken how much of the heap allowed for its state is used, as a fraction; 0 if it is not measured
-     * @param attempts how often it has been opened
-     * @param recoveryNanos how long the last recovery took; 0 before
-     * @param checkpointProblem why no checkpoint can be taken, for people; empty if the last attempt has not failed
+     * @param committedFrame the latest frame whose effects may be visible
+     * @param heldOutputs the number of replies and other outputs waiting for the log
+     * @param cacheBytes the memory held by the frame caches
+     * @param heapTaken the used fraction of the heap allowed for the partition's state; 0 if not measured
+     * @param attempts the number of attempts to open the partition
+     * @param recoveryNanos the duration of the last recovery; 0 before the first one completes
+     * @param checkpointProblem a human-readable reason why checkpoints are failing; empty unless the last attempt
+     *     failed
      */
     public record Sample(
             long committedFrame,
@@ -72,7 +73,7 @@ public final class HostedPartition<C, R> {
     private @Nullable Partition<C, R> partition;
     private final Backoff backoff;
 
-    /** A partition that fails sooner than this after its recovery does not reset the back-off. */
+    /** Minimum time that a partition must serve after recovery before the backoff is reset. */
     private final long stableNanos;
 
     HostedPartition(
@@ -95,43 +96,45 @@ public final class HostedPartition<C, R> {
         return name;
     }
 
-    /** May be asked from any thread; the answer may be old when it arrives. */
+    /** Returns the current state, which may change at any time. Thread-safe. */
     public State state() {
         return state;
     }
 
-    /** May be asked from any thread. */
+    /** Returns the latest metrics sample. Thread-safe. */
     public Sample sample() {
         return sample;
     }
 
     /**
-     * Whether the last attempt to open it failed because of this machine's own disk, so that another node may succeed.
-     * May be asked from any thread.
+     * Returns whether the last attempt to open the partition failed because of the local disk, in which case another
+     * node may succeed. Thread-safe.
      */
     public boolean isDiskInTheWay() {
         return diskFailed && state == State.OPENING;
     }
 
-    /** The duration of the current attempt to open the partition; zero if it is not opening. Thread-safe. */
+    /** Returns the duration of the current attempt to open the partition, or zero if it is not opening. Thread-safe. */
     public Duration openingTime() {
         return state == State.OPENING ? Duration.ofNanos(System.nanoTime() - openedNanos) : Duration.ZERO;
     }
 
-    /** The error that keeps the partition from serving; empty if it serves or has not failed. Thread-safe. */
+    /**
+     * Returns the error that prevents the partition from serving, or empty if it is serving or has not failed.
+     * Thread-safe.
+     */
     public Optional<Throwable> failure() {
         return state == State.OPENING ? Optional.ofNullable(failure) : Optional.empty();
     }
 
-    /** Whether commands are executed here, at once or after recovery. May be asked from any thread. */
+    /** Returns whether this process executes commands for the partition, immediately or after recovery. Thread-safe. */
     public boolean isHere() {
         State now = state;
         return now == State.OPENING || now == State.SERVING;
     }
 
     /**
-     * Executes one command. May be called from any thread; on the partition's own event loop the command is executed at
-     * once.
+     * Submits a command. May be called from any thread; on the partition's event loop, the command runs synchronously.
      */
     public void submit(C command, ReplyTo<? super R> replyTo) {
         if (loop.inLoop()) {
@@ -142,8 +145,8 @@ public final class HostedPartition<C, R> {
     }
 
     /**
-     * Executes commands in order. May be called from any thread; on the partition's own event loop they are executed at
-     * once. The batch must not be used afterwards.
+     * Submits commands in order. May be called from any thread; on the partition's event loop, the commands run
+     * synchronously. The caller must not reuse the batch.
      */
     public void submit(CommandBatch<C, R> batch) {
         if (loop.inLoop()) {
@@ -157,7 +160,7 @@ public final class HostedPartition<C, R> {
         return loop;
     }
 
-    /** Makes and starts a partition. */
+    /** Creates and starts a new partition instance. */
     void open() {
         if (state != State.OPENING) {
             return;
@@ -171,7 +174,7 @@ public final class HostedPartition<C, R> {
             partition = fresh;
             fresh.start();
         } catch (RuntimeException e) {
-            LOG.error("{} could not be started", name, e);
+            LOG.error("Failed to start partition {}", name, e);
             failure = e;
             partition = null;
             retryLater();
@@ -195,7 +198,7 @@ public final class HostedPartition<C, R> {
                         current.checkpointProblem());
     }
 
-    /** As {@link Partition#drain}. */
+    /** See {@link Partition#drain}. */
     void drain(boolean mayStay, Consumer<Boolean> drained) {
         Partition<C, R> current = partition;
         if (current == null) {
@@ -210,7 +213,7 @@ public final class HostedPartition<C, R> {
         if (state != State.FENCED) {
             state = State.CLOSED;
         }
-        waiting.drain((command, replyTo) -> replyTo.notExecuted(name + " is closed"));
+        waiting.drain((command, replyTo) -> replyTo.notExecuted("partition " + name + " is closed"));
         if (current == null) {
             whenClosed.run();
         } else {
@@ -221,7 +224,7 @@ public final class HostedPartition<C, R> {
         }
     }
 
-    /** Drops the partition as a crash would, and does not open it again. */
+    /** Drops the partition as in a crash, and does not reopen it. */
     void abandon(String reason) {
         Partition<C, R> current = partition;
         partition = null;
@@ -239,19 +242,19 @@ public final class HostedPartition<C, R> {
         if (state == State.SERVING && current != null) {
             current.submit(command, replyTo);
         } else if (state != State.OPENING) {
-            replyTo.notExecuted(name + " is not here");
+            replyTo.notExecuted("partition " + name + " is not hosted on this node");
         } else if (!waiting.offer(command, replyTo)) {
-            replyTo.notExecuted(name + " is recovering and too many commands wait for it already");
+            replyTo.notExecuted("partition " + name + " is recovering and its command queue is full");
         }
     }
 
     /**
-     * Executes a command that has waited for the partition, unless its client has gone. The queue may have been too full for
-     * the notice that the connection has ended, so nothing may be tied to that connection any more.
+     * Executes a queued command unless its client has disconnected. A full queue may have dropped the disconnect
+     * notification, so no new state may be bound to that connection.
      */
     private void acceptLate(C command, ReplyTo<? super R> replyTo) {
         if (replyTo.isAbandoned()) {
-            replyTo.notExecuted("the client has gone");
+            replyTo.notExecuted("client disconnected");
         } else {
             accept(command, replyTo);
         }
@@ -259,11 +262,11 @@ public final class HostedPartition<C, R> {
 
     private void retryLater() {
         long wait = backoff.nextWithJitter().toMillis();
-        LOG.info("{} is opened again in {} ms", name, wait);
+        LOG.info("Reopening partition {} in {} ms", name, wait);
         loop.executeLater(wait, this::open);
     }
 
-    /** Listens to one {@link Partition}. Events of one that has been replaced are ignored. */
+    /** Listens to one {@link Partition} instance. Events are ignored once that instance has been replaced. */
     private final class Attempt implements PartitionListener {
         @Nullable
         Partition<C, R> partition;
@@ -289,7 +292,8 @@ public final class HostedPartition<C, R> {
             }
             if (cause instanceof LogException failure && failure.kind() == LogException.Kind.FENCED) {
                 state = State.FENCED;
-                waiting.drain((command, replyTo) -> replyTo.notExecuted(name + " has another owner"));
+                waiting.drain((command, replyTo) ->
+                        replyTo.notExecuted("partition " + name + " was fenced by another owner"));
                 fenced.accept(name, cause);
             } else {
                 failure = cause;

@@ -5,7 +5,7 @@ import io.headrace.engine.partition.Loop;
 import io.headrace.engine.partition.Partition;
 import io.headrace.engine.partition.PartitionListener;
 
-/** Makes partitions, each with a fresh state machine; the host starts them. */
+/** Creates partitions, each with a new state machine. The host starts them. */
 @FunctionalInterface
 public interface PartitionFactory<C, R> {
 

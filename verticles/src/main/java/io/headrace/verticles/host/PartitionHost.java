@@ -17,9 +17,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.ToLongFunction;
 
-/** The partitions of this process, spread over event loops. May be called from any thread. */
+/** Hosts local partitions and distributes them across event loops. Thread-safe. */
 public final class PartitionHost {
-    /** Number of ticks over which the worst lag of a loop is measured. */
+    /** Number of ticks over which the maximum event loop lag is measured. */
     private static final int LAG_TICKS = 100;
 
     private final Vertx vertx;
@@ -37,10 +37,10 @@ public final class PartitionHost {
     }
 
     /**
-     * Starts a host without partitions.
+     * Starts a host with no partitions.
      *
-     * @param loops how many event loops it uses; at most those that {@code vertx} has make sense
-     * @param fenced told, on the partition's loop, of each partition that another process has taken over
+     * @param loops the number of event loops to use; should not exceed the event loop count of {@code vertx}
+     * @param fenced called on the partition's event loop when another process fences a partition
      */
     public static Future<PartitionHost> start(
             Vertx vertx, int loops, HostOptions options, BiConsumer<String, Throwable> fenced) {
@@ -53,24 +53,24 @@ public final class PartitionHost {
     }
 
     /**
-     * Begins to open a partition and keeps it open until {@link #close(String)}; commands may be submitted at once.
+     * Starts opening a partition and keeps it open until {@link #close(String)}. Commands may be submitted immediately.
      *
-     * @param bytesOf how much memory a waiting command holds, in bytes
+     * @param bytesOf estimates the memory that a queued command holds, in bytes
      */
     public <C, R> HostedPartition<C, R> open(
             String name, PartitionFactory<C, R> factory, ToLongFunction<? super C> bytesOf) {
         OwnedLoop owned = loops.get(Math.floorMod(nextLoop.getAndIncrement(), loops.size()));
         HostedPartition<C, R> partition = new HostedPartition<>(name, owned.loop, factory, bytesOf, options, fenced);
         if (hosted.putIfAbsent(name, new Placed(owned, partition)) != null) {
-            throw new IllegalStateException(name + " is open already");
+            throw new IllegalStateException("partition " + name + " is already open");
         }
         owned.loop.execute(() -> owned.open(partition));
         return partition;
     }
 
     /**
-     * Prepares a partition for {@link #close(String)} while it still serves, so that closing and the next opening are
-     * fast. Always succeeds, with false if the next owner could not open it now.
+     * Prepares a partition for {@link #close(String)} while it keeps serving, so that closing and reopening are fast.
+     * The future always succeeds; its result is false if the next owner would be unable to open the partition.
      *
      * @param mayStay whether the partition is closed only if the result is {@code true}
      */
@@ -85,8 +85,8 @@ public final class PartitionHost {
     }
 
     /**
-     * Closes a partition when its writes in flight have ended, with a checkpoint if that is worth it. Succeeds also if
-     * it is not open.
+     * Closes a partition after its in-flight writes complete, taking a checkpoint if worthwhile. Also succeeds if the
+     * partition is not open.
      */
     public Future<Void> close(String name) {
         Placed placed = hosted.remove(name);
@@ -99,7 +99,7 @@ public final class PartitionHost {
         return closed.future();
     }
 
-    /** Drops a partition as a crash would, without waiting for anything. Succeeds also if it is not open. */
+    /** Drops a partition immediately, as in a crash. Also succeeds if the partition is not open. */
     public Future<Void> abandon(String name, String reason) {
         Placed placed = hosted.remove(name);
         if (placed == null) {
@@ -115,7 +115,7 @@ public final class PartitionHost {
         return gone.future();
     }
 
-    /** Closes all partitions and gives back the event loops. */
+    /** Closes all partitions and releases the event loops. */
     public Future<Void> close() {
         List<Future<Void>> closing = new ArrayList<>();
         hosted.keySet().forEach(name -> closing.add(close(name)));
@@ -123,21 +123,21 @@ public final class PartitionHost {
     }
 
     /**
-     * The worst recent delay of a tick on each event loop, in milliseconds. Other tasks on that loop have waited as
-     * long. From any thread.
+     * Returns the maximum recent tick delay of each event loop, in milliseconds. Other tasks on the loop were delayed
+     * equally. Thread-safe.
      */
     public List<Long> lagMillis() {
         return loops.stream().map(owned -> owned.worstLag).toList();
     }
 
-    /** The partitions that are open here, in whatever state. */
+    /** Returns all hosted partitions, regardless of state. */
     public Collection<HostedPartition<?, ?>> partitions() {
         return hosted.values().stream()
                 .<HostedPartition<?, ?>>map(Placed::partition)
                 .toList();
     }
 
-    /** One event loop and its partitions. Everything but construction happens on that loop. */
+    /** An event loop and its partitions. Confined to that loop after construction. */
     private static final class OwnedLoop {
         final VertxLoop loop;
         private final List<HostedPartition<?, ?>> partitions = new ArrayList<>();
@@ -157,7 +157,7 @@ public final class PartitionHost {
 
         void tick(long expectedMillis) {
             measureLag(expectedMillis);
-            // By index, because a tick may close a partition.
+            // Iterate by index, because a tick may close a partition.
             for (int i = 0; i < partitions.size(); i++) {
                 partitions.get(i).tick();
             }
@@ -184,7 +184,7 @@ public final class PartitionHost {
 
     private record Placed(OwnedLoop loop, HostedPartition<?, ?> partition) {}
 
-    /** Gives the host one event loop of its own. */
+    /** Acquires one event loop for the host. */
     private final class LoopVerticle extends VerticleBase {
         @Override
         public Future<?> start() {

@@ -12,26 +12,23 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the partition that owns a name, and brings commands to it, in this process or elsewhere. Covers all partitions
- * of one kind. May be called from any thread.
+ * Routes commands to the local or remote partition that owns a name. One router covers all partitions of one kind.
+ * Thread-safe.
  */
 public final class Partitions<C, R> {
     private static final int COMMAND_BYTES = 512;
 
-    /** The way to partitions that are not in this process. */
+    /** The transport to partitions in other processes. */
     @FunctionalInterface
     public interface Elsewhere<C, R> {
         /**
-         * Sends a command to wherever a partition is.
+         * Sends a command to the current owner of a partition.
          *
-         * @param replyTo may be called on any thread
+         * @param replyTo receives the reply, on any thread
          */
         void submit(int partition, C command, ReplyTo<? super R> replyTo);
 
-        /**
-         * Wraps the receiver of a reply, so that a command for a partition in this process can follow it if the
-         * partition leaves.
-         */
+        /** Wraps a reply handler so that a command for a local partition is forwarded if the partition moves. */
         default ReplyTo<? super R> following(int partition, C command, ReplyTo<? super R> replyTo) {
             return replyTo;
         }
@@ -45,12 +42,13 @@ public final class Partitions<C, R> {
 
     private Partitions(ToIntFunction<String> slotOf, int[] table) {
         if (table.length != Slots.COUNT) {
-            throw new IllegalArgumentException("a slot table has " + Slots.COUNT + " entries, not " + table.length);
+            throw new IllegalArgumentException("slot table must have " + Slots.COUNT + " entries, got " + table.length);
         }
         int partitions = 0;
         for (int partition : table) {
             if (partition < 0 || partition >= Slots.COUNT) {
-                throw new IllegalArgumentException("there is no partition " + partition);
+                throw new IllegalArgumentException(
+                        "partition index must be between 0 and " + (Slots.COUNT - 1) + ", got " + partition);
             }
             partitions = Math.max(partitions, partition + 1);
         }
@@ -59,20 +57,21 @@ public final class Partitions<C, R> {
         this.here = new AtomicReferenceArray<>(partitions);
     }
 
-    /** Partitions of segments, found by the name of a segment of any kind. */
+    /** Creates a router for {@code segments} partitions, keyed by the name of any kind of segment. */
     public static Partitions<SegmentCommand, SegmentReply> ofSegments(int[] table) {
         return new Partitions<>(Slots::of, table);
     }
 
-    /** Partitions of streams, found by the name of a scope. */
+    /** Creates a router for {@code streams} partitions, keyed by scope name. */
     public static <C, R> Partitions<C, R> ofScopes(int[] table) {
         return new Partitions<>(Slots::ofScope, table);
     }
 
-    /** The slot table of a new cluster: each partition gets an equal, contiguous range of slots. */
+    /** Returns the slot table for a new cluster, which assigns each partition an equal, contiguous slot range. */
     public static int[] evenTable(int partitions) {
         if (partitions < 1 || partitions > Slots.COUNT) {
-            throw new IllegalArgumentException("there can be 1 to " + Slots.COUNT + " partitions, not " + partitions);
+            throw new IllegalArgumentException(
+                    "partition count must be between 1 and " + Slots.COUNT + ", got " + partitions);
         }
         int[] table = new int[Slots.COUNT];
         for (int slot = 0; slot < table.length; slot++) {
@@ -81,7 +80,7 @@ public final class Partitions<C, R> {
         return table;
     }
 
-    /** How much memory a command holds while it waits, in bytes, roughly. */
+    /** Estimates the memory that a queued segment command holds, in bytes. */
     public static long bytesOf(SegmentCommand command) {
         long data = 0;
         if (command instanceof SegmentCommand.Append append) {
@@ -100,43 +99,46 @@ public final class Partitions<C, R> {
         return data + COMMAND_BYTES;
     }
 
-    /** Approximate memory of a command about streams, which has no data. */
+    /** Estimates the memory that a queued stream command holds, in bytes. Stream commands carry no payload. */
     public static long bytesOf(StreamCommand command) {
         return COMMAND_BYTES;
     }
 
-    /** Number of partitions in the cluster. */
+    /** Returns the number of partitions in the cluster. */
     public int count() {
         return here.length();
     }
 
-    /** Which partition owns {@code name}: 0 to {@link #count()} - 1. */
+    /** Returns the index of the partition that owns {@code name}, from 0 to {@link #count()} - 1. */
     public int indexOf(String name) {
         return table[slotOf.applyAsInt(name)];
     }
 
-    /** Registers partition {@code index} as being in this process, or with null as no longer being there. */
+    /** Registers partition {@code index} as local, or unregisters it if {@code partition} is null. */
     public void place(int index, @Nullable HostedPartition<C, R> partition) {
         here.set(index, partition);
     }
 
-    /** Partition {@code index} if it is in this process, else null. */
+    /** Returns partition {@code index} if it is local, otherwise null. */
     public @Nullable HostedPartition<C, R> at(int index) {
         HostedPartition<C, R> partition = here.get(index);
         return partition != null && partition.isHere() ? partition : null;
     }
 
-    /** Sets the way to partitions that are not in this process. Without it, commands to them are lost. */
+    /**
+     * Sets the transport for remote partitions. Without a transport, commands for remote partitions are reported as
+     * lost.
+     */
     public void reachOthersBy(Elsewhere<C, R> way) {
         elsewhere = way;
     }
 
-    /** Hands one command to the owner of {@code name}, wherever that is. */
+    /** Submits a command to the local or remote partition that owns {@code name}. */
     public void submit(String name, C command, ReplyTo<? super R> replyTo) {
         submit(indexOf(name), command, replyTo);
     }
 
-    /** Hands one command to the owner of partition {@code index}, wherever that is. */
+    /** Submits a command to partition {@code index}, whether local or remote. */
     public void submit(int index, C command, ReplyTo<? super R> replyTo) {
         HostedPartition<C, R> owner = at(index);
         if (owner == null) {

@@ -11,13 +11,17 @@ public final class VertxLoop implements Loop {
     private final Context context;
     private final EventLoop eventLoop;
 
-    /** @param context of an event loop, not of a worker */
+    /**
+     * Creates a loop that runs tasks on the given context.
+     *
+     * @param context an event loop context, not a worker context
+     */
     public VertxLoop(Context context) {
         if (!context.isEventLoopContext()) {
-            throw new IllegalArgumentException("partitions run on event loops, not on workers");
+            throw new IllegalArgumentException("partitions require an event loop context, not a worker context");
         }
         this.context = context;
-        // The public interface only knows "the current context"; several contexts may share one loop's thread.
+        // The public API exposes only the current context, but several contexts may share one event loop thread.
         this.eventLoop = ((ContextInternal) context).nettyEventLoop();
     }
 
@@ -31,12 +35,15 @@ public final class VertxLoop implements Loop {
         return eventLoop.inEventLoop();
     }
 
-    /** Runs {@code task} on this loop after {@code millis}, at least 1. To be called on this loop. */
+    /** Runs {@code task} on this loop after {@code millis}, which must be at least 1. Must be called on this loop. */
     void executeLater(long millis, Runnable task) {
         context.owner().setTimer(millis, id -> task.run());
     }
 
-    /** Runs {@code task} on this loop every {@code millis}, until the context's deployment ends. To be called on its context. */
+    /**
+     * Runs {@code task} on this loop every {@code millis} until the context is undeployed. Must be called on that
+     * context.
+     */
     void executeEvery(long millis, Runnable task) {
         context.owner().setPeriodic(millis, id -> task.run());
     }

@@ -8,7 +8,7 @@ import java.util.Deque;
 import java.util.function.BiConsumer;
 import java.util.function.ToLongFunction;
 
-/** Commands that wait until their partition serves, bounded in number and bytes. */
+/** Queues commands until their partition is serving. Bounded by count and by size. */
 final class WaitingCommands<C, R> {
 
     private record Waiting<C, R>(C command, ReplyTo<? super R> replyTo, long bytes) {}
@@ -24,7 +24,7 @@ final class WaitingCommands<C, R> {
         this.bytesOf = bytesOf;
     }
 
-    /** False if there is no room. */
+    /** Adds a command. Returns false if the queue is full. */
     boolean offer(C command, ReplyTo<? super R> replyTo) {
         long bytes = bytesOf.applyAsLong(command);
         if (queue.size() >= maxCommands || !budget.tryReserve(bytes)) {
@@ -35,8 +35,8 @@ final class WaitingCommands<C, R> {
     }
 
     /**
-     * Removes the commands that wait at this moment and passes them to {@code action}, in order. Commands that are
-     * added meanwhile stay.
+     * Removes the currently queued commands and passes them to {@code action} in order. Commands added during the call
+     * stay queued.
      */
     void drain(BiConsumer<? super C, ReplyTo<? super R>> action) {
         for (int left = queue.size(); left > 0; left--) {

@@ -9,14 +9,14 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * For servers that ask clients for a certificate and need none. A handshake takes whatever a client shows, if it is his, and this says
- * nothing about who he is: {@link CertifiedUser} asks for that. Otherwise a client with a wrong certificate would lose its
- * connection again and again, and never hear why.
+ * A trust manager for servers with optional client certificates. The handshake accepts any certificate for which the
+ * client holds the private key. This does not authenticate the client; {@link CertifiedUser} does that. Otherwise a
+ * client with an invalid certificate would be disconnected repeatedly without an error message.
  */
 final class AnyCertificate extends X509ExtendedTrustManager {
     private final List<X509Certificate> authorities;
 
-    /** @param authorities of certificates that are of use here, so that clients can choose */
+    /** @param authorities the accepted CAs, advertised so that clients can select a certificate */
     AnyCertificate(List<X509Certificate> authorities) {
         this.authorities = List.copyOf(authorities);
     }
@@ -37,7 +37,7 @@ final class AnyCertificate extends X509ExtendedTrustManager {
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        throw new CertificateException("this is not for clients");
+        throw new CertificateException("this trust manager does not support server certificates");
     }
 
     @Override

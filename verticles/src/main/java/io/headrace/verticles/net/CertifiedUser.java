@@ -13,7 +13,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** Whom the certificate names that the client of a connection has shown, if it counts. On the connection's event loop. */
+/** Resolves the user identified by a connection's client certificate. Confined to the connection's event loop. */
 public final class CertifiedUser {
     private static final AttributeKey<CertifiedUser> KEY = AttributeKey.valueOf(CertifiedUser.class, "user");
     private static final CertifiedUser NOBODY = new CertifiedUser(null, Long.MAX_VALUE);
@@ -27,9 +27,9 @@ public final class CertifiedUser {
     }
 
     /**
-     * The name of the user; null if the client has shown no certificate that counts, or if that has expired since.
+     * Returns the username, or null if the client presented no valid certificate or the certificate has since expired.
      *
-     * @param access says whether a certificate counts
+     * @param access validates the certificate
      */
     public static @Nullable String of(HttpConnection connection, Access access) {
         Attribute<CertifiedUser> known = Channels.of(connection).attr(KEY);

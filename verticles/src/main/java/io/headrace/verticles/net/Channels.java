@@ -19,12 +19,12 @@ import io.vertx.core.http.HttpConnection;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.net.impl.ConnectionBase;
 
-/** Access to the Netty channels beneath connections of Vert.x. */
+/** Utilities for the Netty channels underlying Vert.x connections. */
 public final class Channels {
-    /** The name under which Vert.x adds its idle handler and finds it again. */
+    /** The pipeline name of the Vert.x idle handler, which Vert.x looks up by name. */
     private static final String IDLE = "idle";
 
-    /** The name of the last handler, which is that of Vert.x. */
+    /** The pipeline name of the Vert.x handler, which is last in the pipeline. */
     private static final String HANDLER = "handler";
 
     private static final int SILENT_SECONDS = 1;
@@ -32,22 +32,25 @@ public final class Channels {
     private Channels() {}
 
     /**
-     * The channel of an HTTP connection. It remains valid when the connection is upgraded to a WebSocket, after which
-     * Vert.x no longer calls the close handler of the HTTP connection.
+     * Returns the channel of an HTTP connection. The channel remains valid after a WebSocket upgrade, when Vert.x no
+     * longer calls the HTTP connection's close handler.
      */
     public static Channel of(HttpConnection connection) {
         return ((ConnectionBase) connection).channel();
     }
 
-    /** Ends a connection at once, without waiting until the peer has taken what was written. On its event loop. */
+    /**
+     * Closes a connection immediately, without waiting for pending writes. Must be called on the connection's event
+     * loop.
+     */
     public static void abort(Channel channel) {
-        // Not channel.close(), which Vert.x would delay.
+        // Bypass channel.close(), which Vert.x would delay.
         channel.unsafe().close(channel.voidPromise());
     }
 
     /**
-     * Limits a connection to one read, of some 64 KiB at most, in a turn of its event loop, in place of sixteen. Vert.x
-     * checks only between turns whether it has to stop reading. Must be called before any data has arrived.
+     * Limits a connection to one read (up to about 64 KiB) per event loop iteration instead of 16. Vert.x applies
+     * back-pressure only between iterations. Must be called before any data arrives.
      */
     public static void readLittleAtATime(HttpConnection connection) {
         MaxMessagesRecvByteBufAllocator buffers = of(connection).config().getRecvByteBufAllocator();
@@ -55,8 +58,9 @@ public final class Channels {
     }
 
     /**
-     * Has what the peer sends copied to memory that needs no release. Vert.x keeps messages that it cannot handle yet, as those
-     * of a request behind another one, and forgets them when the connection ends. Must be called before any data has arrived.
+     * Copies inbound data to memory that does not need to be released. Vert.x queues messages that it cannot handle
+     * yet, such as pipelined requests, and leaks them when the connection closes. Must be called before any data
+     * arrives.
      */
     public static void copyInput(HttpConnection connection) {
         of(connection).pipeline().addBefore(HANDLER, null, new ChannelInboundHandlerAdapter() {
@@ -75,14 +79,14 @@ public final class Channels {
     }
 
     /**
-     * Reports the number of bytes of each read to {@code receiver}, after the messages that they complete have been
-     * handled. From now on nothing is read while auto-read is off, not even the rest of a message. Must be called on
-     * the connection's context, where the receiver is called, too.
+     * Reports the size of each read to {@code receiver} after the messages completed by that read have been handled.
+     * Also suppresses all reads while auto-read is off, even in the middle of a message. Must be called on the
+     * connection's context, which also runs the receiver.
      */
     public static void onReceived(Channel channel, Handler<Integer> receiver) {
         ContextInternal loop = ContextInternal.current();
         channel.pipeline().addFirst(new ChannelDuplexHandler() {
-            /** Decoders ask for the rest of a message even when auto-read is off. */
+            /** Decoders request the rest of a message even when auto-read is off. */
             @Override
             public void read(ChannelHandlerContext here) {
                 if (here.channel().config().isAutoRead()) {
@@ -100,9 +104,9 @@ public final class Channels {
     }
 
     /**
-     * Reports a frame that a WebSocket must not get, because it is too large, malformed, or text that is not UTF-8. Vert.x
-     * would end the connection at once: then the peer, which is still sending, never sees the reason. To be called on the
-     * connection's context, where the receiver is called, too.
+     * Reports WebSocket frames that are oversized, malformed or contain invalid UTF-8 text. Vert.x would close the
+     * connection immediately, so a peer that is still sending would never receive the reason. Must be called on the
+     * connection's context, which also runs the receiver.
      */
     public static void onBadFrame(Channel channel, Handler<DecoderException> receiver) {
         ContextInternal loop = ContextInternal.current();
@@ -119,7 +123,10 @@ public final class Channels {
         });
     }
 
-    /** Drops all that comes from now on, so that the peer can go on sending. On the connection's event loop. */
+    /**
+     * Discards all further input, so that the peer's writes do not block. Must be called on the connection's event
+     * loop.
+     */
     public static void ignoreInput(Channel channel) {
         channel.pipeline().addFirst(new ChannelInboundHandlerAdapter() {
             @Override
@@ -138,16 +145,16 @@ public final class Channels {
     }
 
     /**
-     * Closes a connection whose input is ignored when the peer has sent nothing for a second. If it were closed before, the
-     * peer might lose what it was sent last.
+     * Closes a connection whose input is being discarded once the peer has been idle for one second. Closing earlier
+     * could make the peer lose the last data sent to it.
      */
     public static void closeWhenSilent(Channel channel) {
         channel.pipeline().addFirst(new IdleStateHandler(SILENT_SECONDS, 0, 0));
     }
 
     /**
-     * Sets an idle timeout for one connection, in place of the one that its server has for all of them. The server must
-     * have one. Must be called on the connection's event loop.
+     * Overrides the server's idle timeout for one connection. The server must have an idle timeout configured. Must be
+     * called on the connection's event loop.
      */
     public static void setIdleTimeout(HttpConnection connection, int seconds) {
         of(connection).pipeline().replace(IdleStateHandler.class, IDLE, new IdleStateHandler(0, 0, seconds));

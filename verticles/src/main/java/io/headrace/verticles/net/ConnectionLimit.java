@@ -4,9 +4,12 @@ package io.headrace.verticles.net;
 import io.headrace.codecs.flow.ByteBudget;
 import org.slf4j.LoggerFactory;
 
-/** Limits the number of connections of one port. Thread-safe. */
+/** Limits the number of connections to one listener. Thread-safe. */
 public final class ConnectionLimit {
-    /** Some connections for each core, and far below what an operating system allows a process. */
+    /**
+     * The default limit. Allows multiple connections per core while staying well below the operating system's
+     * per-process limit.
+     */
     public static final int DEFAULT = 4096;
 
     private static final int LOG_LINES_PER_INTERVAL = 5;
@@ -17,10 +20,10 @@ public final class ConnectionLimit {
             new LogLimiter(LoggerFactory.getLogger(ConnectionLimit.class), LOG_LINES_PER_INTERVAL);
 
     /**
-     * Creates the limit of a port.
+     * Creates the limiter for one listener.
      *
-     * @param face what the log calls the port
-     * @param limit maximum number of connections, at least 1
+     * @param face the listener name for log messages
+     * @param limit the maximum number of connections, at least 1
      */
     public ConnectionLimit(String face, int limit) {
         this.face = face;
@@ -28,15 +31,15 @@ public final class ConnectionLimit {
     }
 
     /**
-     * Counts a connection until {@link #release} is called. Returns false, and logs it, if there are too many: then the
-     * caller must close the connection.
+     * Counts a connection until {@link #release} is called. If the limit is reached, logs a warning and returns false;
+     * the caller must then close the connection.
      */
     public boolean tryReserve(Object peer) {
         if (connections.tryReserve(1)) {
             return true;
         }
         log.warn(
-                "refused a connection from {}: the {} port has reached its limit of {} connections",
+                "Rejected connection from {}: the {} listener has reached its limit of {} connections",
                 peer,
                 face,
                 connections.limit());
@@ -47,7 +50,7 @@ public final class ConnectionLimit {
         connections.release(1);
     }
 
-    /** Connections that are open now. */
+    /** Returns the number of open connections. */
     public long open() {
         return connections.inFlight();
     }

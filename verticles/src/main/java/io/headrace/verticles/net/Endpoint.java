@@ -2,23 +2,23 @@
 package io.headrace.verticles.net;
 
 /**
- * The address of a server, as others reach it.
+ * The advertised address of a server.
  *
- * @param host name or IP address
- * @param port 0 to 65535
+ * @param host the host name or IP address
+ * @param port the port, from 0 to 65535
  */
 public record Endpoint(String host, int port) {
     public Endpoint {
         if (host.isEmpty() || host.contains("/") || port < 0 || port > 65_535) {
-            throw new IllegalArgumentException("\"" + host + "\" and " + port + " are no host and port");
+            throw new IllegalArgumentException("invalid host \"" + host + "\" or port " + port);
         }
     }
 
-    /** Reads what {@link #toString} wrote. */
+    /** Parses the format produced by {@link #toString}. */
     public static Endpoint parse(String text) {
         int colon = text.lastIndexOf(':');
         if (colon < 1) {
-            throw new IllegalArgumentException("\"" + text + "\" is not a host and a port, such as 10.0.0.1:9090");
+            throw new IllegalArgumentException("expected host:port (for example 10.0.0.1:9090), got \"" + text + "\"");
         }
         String host = text.substring(0, colon);
         if (host.startsWith("[") && host.endsWith("]")) {
@@ -27,11 +27,12 @@ public record Endpoint(String host, int port) {
         try {
             return new Endpoint(host, Integer.parseInt(text.substring(colon + 1)));
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("\"" + text + "\" is not a host and a port, such as 10.0.0.1:9090", e);
+            throw new IllegalArgumentException(
+                    "expected host:port (for example 10.0.0.1:9090), got \"" + text + "\"", e);
         }
     }
 
-    /** {@code host:port}, with brackets around an IPv6 address. */
+    /** Returns {@code host:port}, with brackets around an IPv6 address. */
     @Override
     public String toString() {
         return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;

@@ -8,8 +8,8 @@ import java.util.regex.Pattern;
 import org.slf4j.Logger;
 
 /**
- * Keeps peers from filling the log: only some lines per interval are written, the others are counted. Control
- * characters in arguments are replaced, so that a peer cannot forge a log line. Thread-safe.
+ * Rate-limits log messages so that peers cannot flood the log. Excess messages are only counted. Control characters in
+ * arguments are replaced to prevent log injection. Thread-safe.
  */
 public final class LogLimiter {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -31,7 +31,7 @@ public final class LogLimiter {
         if (now - start > INTERVAL_NANOS && intervalStart.compareAndSet(start, now)) {
             long written = lines.getAndSet(0);
             if (written > linesPerInterval) {
-                log.warn("{} more lines like the last ones were left out", written - linesPerInterval);
+                log.warn("Suppressed {} similar log messages", written - linesPerInterval);
             }
         }
         if (lines.incrementAndGet() <= linesPerInterval) {

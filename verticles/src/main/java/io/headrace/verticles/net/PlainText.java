@@ -4,14 +4,17 @@ package io.headrace.verticles.net;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 
-/** What an encrypted port does with peers that do not begin with TLS. Thread-safe; called on their event loops. */
+/**
+ * Handles plaintext connections to a TLS port. Implementations must be thread-safe; they are called on each
+ * connection's event loop.
+ */
 @FunctionalInterface
 public interface PlainText {
     /**
-     * Takes over a connection, by adding handlers or by closing it.
+     * Takes ownership of a connection, and either adds handlers or closes it.
      *
-     * @param channel without handlers for what comes
-     * @param first what has come so far, to be looked at only: it is passed to the handlers that are added
+     * @param channel the channel, with no inbound handlers
+     * @param first the bytes received so far; must not be consumed, because they are passed to the added handlers
      */
     void accept(Channel channel, ByteBuf first);
 }

@@ -8,10 +8,10 @@ import io.netty.channel.ChannelFutureListener;
 import java.nio.charset.StandardCharsets;
 import org.slf4j.LoggerFactory;
 
-/** Closes the connections of peers that speak plain text at an encrypted port, and tells those that speak HTTP why. */
+/** Closes plaintext connections to a TLS port. HTTP clients first receive an error response. */
 public final class PlainTextRefusal implements PlainText {
     private static final int LOG_LINES_PER_INTERVAL = 5;
-    private static final String REASON = "this port is encrypted: use https://\n";
+    private static final String REASON = "this port requires TLS: use https://\n";
     private static final byte[] ANSWER =
             ("HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: " + REASON.length()
                             + "\r\nConnection: close\r\n\r\n" + REASON)
@@ -23,8 +23,7 @@ public final class PlainTextRefusal implements PlainText {
     @Override
     public void accept(Channel channel, ByteBuf first) {
         log.warn(
-                "closed the connection from {}: it began in plain text, and {} is encrypted; addresses of this server begin"
-                        + " with tls:// or https://",
+                "Closed plaintext connection from {}: {} requires TLS; the client must use tls:// or" + " https://",
                 channel.remoteAddress(),
                 channel.localAddress());
         if (Character.isUpperCase(first.getByte(first.readerIndex()))) {

@@ -13,25 +13,22 @@ import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.util.Optional;
 
-/** Checks whether something listens at an address, with a connection that is closed at once. Thread-safe. */
+/** Checks whether an address is reachable by opening a TCP connection and closing it immediately. Thread-safe. */
 public final class Reach {
     private final NetClient client;
     private final int limitMillis;
 
     /**
-     * Creates a check with a timeout.
+     * Creates a probe.
      *
-     * @param limitMillis how long a connection may take
+     * @param limitMillis the connect timeout
      */
     public Reach(Vertx vertx, int limitMillis) {
         this.client = vertx.createNetClient(new NetClientOptions().setConnectTimeout(limitMillis));
         this.limitMillis = limitMillis;
     }
 
-    /**
-     * Tries to connect. The result is a short reason if that fails, or empty if something listens; the future itself
-     * does not fail.
-     */
+    /** Attempts to connect. The future never fails; its result is a short error description, or empty on success. */
     public Future<Optional<String>> attempt(Endpoint endpoint) {
         return client.connect(endpoint.port(), endpoint.host())
                 .map(socket -> {
@@ -41,20 +38,20 @@ public final class Reach {
                 .otherwise(cause -> Optional.of(reason(cause, limitMillis)));
     }
 
-    /** Why a connection was not made, in a few words. */
+    /** Returns a short description of a connection failure. */
     public static String reason(Throwable cause, int limitMillis) {
         if (cause instanceof UnknownHostException) {
-            return "that host name has no address";
+            return "unknown host";
         }
         if (cause instanceof ConnectTimeoutException || cause instanceof SocketTimeoutException) {
-            return "no answer within " + limitMillis + " ms";
+            return "timed out after " + limitMillis + " ms";
         }
         if (cause instanceof EOFException) {
-            return "the other side closed the connection";
+            return "connection closed by peer";
         }
         if (cause instanceof NoRouteToHostException) {
-            return "there is no route to it";
+            return "no route to host";
         }
-        return cause instanceof ConnectException ? "refused" : String.valueOf(cause.getMessage());
+        return cause instanceof ConnectException ? "connection refused" : String.valueOf(cause.getMessage());
     }
 }

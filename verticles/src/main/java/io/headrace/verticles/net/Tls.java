@@ -14,17 +14,20 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The encryption of this process's ports. The certificate may be renewed while they are open. Thread-safe. */
+/**
+ * The TLS configuration for all listeners in this process. The certificate can be renewed while they are running.
+ * Thread-safe.
+ */
 public final class Tls {
-    /** Ports speak plain text. */
+    /** Disables TLS. */
     public static final Tls OFF = new Tls(null);
 
     /**
-     * What the ports work with.
+     * The key material for the listeners.
      *
-     * @param certificate of the server, in PEM, which may be followed by those of authorities
-     * @param key its private key, in PEM, as PKCS #8
-     * @param users authorities: a client may show a certificate that one of them has signed, and need not; empty if none is asked for
+     * @param certificate the PEM server certificate, optionally followed by its CA chain
+     * @param key the PEM private key, in PKCS #8 format
+     * @param users the CAs for optional client certificates; empty if client certificates are not requested
      */
     public record Material(Buffer certificate, Buffer key, List<X509Certificate> users) {
         private PemKeyCertOptions own() {
@@ -47,7 +50,7 @@ public final class Tls {
         this.material = material;
     }
 
-    /** Encryption. */
+    /** Creates a configuration that enables TLS with the given key material. */
     public static Tls of(Material material) {
         return new Tls(material);
     }
@@ -56,12 +59,12 @@ public final class Tls {
         return material != null;
     }
 
-    /** Has a port encrypted, if ports are. Peers that begin in plain text are refused. */
+    /** Applies TLS to the server options if it is enabled. Plaintext connections are then rejected. */
     public <O extends NetServerOptions> O on(O options) {
         return on(options, new PlainTextRefusal());
     }
 
-    /** As the other, for a port that has something to say to peers that begin in plain text. */
+    /** Applies TLS to the server options if it is enabled, with a custom handler for plaintext connections. */
     public <O extends NetServerOptions> O on(O options, PlainText plainText) {
         Material present = material;
         if (present != null) {
@@ -74,12 +77,15 @@ public final class Tls {
         return options;
     }
 
-    /** Registers an open port, so that its new connections get a renewed certificate. */
+    /** Registers a listener so that its new connections use renewed certificates. */
     public void opened(Function<ServerSSLOptions, Future<Boolean>> port) {
         ports.add(port);
     }
 
-    /** Has new connections use other certificates; those that are open stay. Fails if a port does not take them. */
+    /**
+     * Switches new connections to the given key material; existing connections are unaffected. Fails if a listener
+     * rejects the material.
+     */
     public Future<Void> renew(Material next) {
         material = next;
         return Future.all(ports.stream()

@@ -17,43 +17,43 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bounds the data that peers were sent and have not taken yet, with a budget. What is large is made only when there is room
- * for it ({@link #send}); everything else is counted when it has been sent ({@link #count}).
+ * Limits the outbound data that peers have not yet read. Large messages are built only when the budget has capacity
+ * ({@link #send}); all other data is counted after it is written ({@link #count}).
  *
- * <p>When others need the memory, the slowest peer loses its connection: the one that has taken nothing for the longest
- * time, once that is some seconds. Others need it while they wait for it, or while more is in flight than the limit. The
- * further above the limit, the sooner a connection is closed.
+ * <p>Under memory pressure, the peer that has been stalled the longest is disconnected after a few seconds. There is
+ * memory pressure while other peers are waiting for capacity, or while usage exceeds the limit. The further usage
+ * exceeds the limit, the shorter the timeout.
  *
  * <p>Confined to the event loop of the connections.
  */
 public final class UnsentBytes {
     private static final AttributeKey<UnsentBytes> PORT = AttributeKey.valueOf(UnsentBytes.class, "port");
 
-    /** How long a peer may take nothing while others need the memory; half as long at twice the limit. */
+    /** Maximum time that a peer may stall under memory pressure. Halved when usage is twice the limit. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** Added for each byte while others wait within the limit: nothing shows that a peer has taken part of a write. */
+    /** Extra time per unsent byte while usage is within the limit, because partial write progress is not observable. */
     private static final long NANOS_PER_BYTE = 1_000;
 
-    /** Interval of the checks while somebody waits. */
+    /** Interval between stall checks while a reservation is pending. */
     private static final long CHECK_MILLIS = 1_000;
 
     private static final int LOG_LINES_PER_INTERVAL = 5;
 
     /**
-     * What one peer has not taken yet.
+     * The unsent data of one peer.
      *
-     * @param sinceNanos when it last took something, or was first sent something
+     * @param sinceNanos the time of the last completed write, or of the first write if none has completed
      */
     private record Unsent(long bytes, long sinceNanos) {}
 
     private final ByteBudget budget;
     private final LongSupplier nanoClock;
 
-    /** Ordered by how long the peers have taken nothing, the longest time first. */
+    /** Ordered by stall duration, longest first. */
     private final Map<Channel, Unsent> peers = new LinkedHashMap<>();
 
-    /** Peers for which something waits for room. */
+    /** Peers with a pending reservation. */
     private final Deque<Channel> waiting = new ArrayDeque<>();
 
     private boolean willCheck;
@@ -69,16 +69,16 @@ public final class UnsentBytes {
         this.nanoClock = nanoClock;
     }
 
-    /** Makes {@link #count} count data on this connection here. */
+    /** Registers a connection, so that {@link #count} charges its writes to this limiter. */
     public void watch(Channel peer) {
         peer.attr(PORT).set(this);
     }
 
     /**
-     * Counts data that has just been written to a connection, if it is {@linkplain #watch watched}.
+     * Counts data that was just written to a connection, if the connection is {@linkplain #watch registered}.
      *
-     * @param bytes roughly
-     * @param taken completes when the peer has taken the data, or its connection has ended
+     * @param bytes the approximate size
+     * @param taken completes when the write finishes or the connection closes
      * @return {@code taken}
      */
     public static Future<Void> count(Channel peer, long bytes, Future<Void> taken) {
@@ -94,11 +94,11 @@ public final class UnsentBytes {
     }
 
     /**
-     * Makes and sends something when there is room for it, after all for which this was called before.
+     * Runs a task that builds and sends a message once capacity is available. Tasks start in submission order.
      *
-     * @param bytes the most that it takes
-     * @param task called when the bytes are reserved; completes when it is over
-     * @return the outcome of {@code task}
+     * @param bytes the maximum message size
+     * @param task called once the bytes are reserved; returns a future for its completion
+     * @return the result of {@code task}
      */
     public Future<Void> send(Channel peer, long bytes, Function<Reservation, Future<Void>> task) {
         long reserved = Math.min(bytes, budget.limit());
@@ -116,7 +116,7 @@ public final class UnsentBytes {
         return done.future();
     }
 
-    /** Bytes that are reserved for something that is sent to a peer. */
+    /** Capacity reserved for one outbound message. */
     public final class Reservation {
         private final Channel peer;
         private long bytes;
@@ -127,10 +127,10 @@ public final class UnsentBytes {
         }
 
         /**
-         * Must be called when the data has been written. Bytes that it does not need are released at once.
+         * Must be called after the data is written. Releases unused capacity immediately.
          *
-         * @param length of the data, roughly
-         * @param taken completes when the peer has taken the data, or its connection has ended
+         * @param length the approximate size of the data
+         * @param taken completes when the write finishes or the connection closes
          * @return {@code taken}
          */
         public Future<Void> sent(long length, Future<Void> taken) {
@@ -149,10 +149,10 @@ public final class UnsentBytes {
         }
     }
 
-    /** Keeps bytes that are reserved until the peer has taken them or loses its connection here. */
+    /** Holds reserved bytes until the write completes or the peer is evicted. */
     private void hold(Channel peer, long bytes, Future<Void> taken) {
         Unsent before = peers.get(peer);
-        // A peer that is in the map already keeps its place there.
+        // Updating an existing entry preserves its position in the map.
         peers.put(
                 peer,
                 before == null
@@ -164,7 +164,7 @@ public final class UnsentBytes {
     private void taken(Channel peer, long bytes) {
         Unsent before = peers.remove(peer);
         if (before == null) {
-            // It has lost its connection, and does not count any more.
+            // The peer was evicted, and its bytes were already released.
             return;
         }
         if (before.bytes > bytes) {
@@ -194,7 +194,7 @@ public final class UnsentBytes {
             long bytes = slowest.getValue().bytes;
             peers.remove(peer);
             log.warn(
-                    "closed the connection from {}: it does not take the {} bytes that it was sent, and others need the memory",
+                    "Closed connection from {} to free memory: the peer is not reading and has {}" + " unsent bytes",
                     peer.remoteAddress(),
                     bytes);
             Channels.abort(peer);
@@ -202,7 +202,7 @@ public final class UnsentBytes {
         }
     }
 
-    /** The slowest peer that has to make room; null if there is none. */
+    /** Returns the slowest peer that must be evicted, or null if no eviction is needed. */
     private Map.@Nullable Entry<Channel, Unsent> slowest() {
         double used = (double) budget.inFlight() / budget.limit();
         if (used <= 1 && waiting.isEmpty()) {
@@ -214,7 +214,7 @@ public final class UnsentBytes {
             Unsent unsent = entry.getValue();
             long idle = now - unsent.sinceNanos;
             if (idle < patience) {
-                // And so are all behind it.
+                // All later entries have been stalled for less time.
                 return null;
             }
             if (used > 1 || (idle >= patience + unsent.bytes * NANOS_PER_BYTE && isAwaitedByOthers(entry.getKey()))) {
@@ -224,7 +224,7 @@ public final class UnsentBytes {
         return null;
     }
 
-    /** Whether something waits for another peer than this one. */
+    /** Returns whether any other peer has a pending reservation. */
     private boolean isAwaitedByOthers(Channel peer) {
         return waiting.stream().anyMatch(other -> !other.equals(peer));
     }

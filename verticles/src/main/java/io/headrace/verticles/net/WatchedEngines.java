@@ -19,8 +19,9 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 
 /**
- * TLS with a look at the first byte of each connection: one that does not begin with TLS is handed over. Vert.x by itself ends such
- * a connection without a word. Where BoringSSL is there, it encrypts: it takes less processor time than the JVM.
+ * SSL engine options that inspect the first byte of each connection and pass non-TLS connections to a
+ * {@link PlainText}. Vert.x would close them silently. Uses BoringSSL if available, because it needs less CPU time than
+ * the JDK provider.
  */
 final class WatchedEngines extends SSLEngineOptions {
     /** The first byte of every TLS connection. */
@@ -32,7 +33,7 @@ final class WatchedEngines extends SSLEngineOptions {
         this.plainText = plainText;
     }
 
-    /** Vert.x copies options that others may change; nobody changes these. */
+    /** Returns this instance, because it is immutable and needs no defensive copy. */
     @Override
     public WatchedEngines copy() {
         return this;

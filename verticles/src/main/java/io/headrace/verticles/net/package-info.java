@@ -1,43 +1,44 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Handling of connections that all faces share: limits on the number of connections, eviction of slow
- * peers, encryption, a log that no peer can fill, and checks whether an address can be reached. Used from any thread,
- * unless a class says otherwise; never blocks.
+ * Connection handling shared by all listeners: connection limits, eviction of slow peers, TLS, rate-limited logging and
+ * reachability probes. Classes are thread-safe unless documented otherwise, and never block.
  *
- * <h2>Why peers cannot exhaust the memory</h2>
+ * <h2>Memory limits</h2>
  *
- * <p>The data that peers send, or do not take, counts in a {@link io.headrace.codecs.flow.ByteBudget}. These are all of
- * them, so the sum of their limits is what peers can make a process hold:
+ * <p>Data received from peers or waiting to be sent to them counts against a
+ * {@link io.headrace.codecs.flow.ByteBudget}. The table lists all budgets, so the sum of their limits bounds the memory
+ * that peers can occupy in a process:
  *
- * <table>
- *   <caption>Budgets</caption>
- *   <tr><th>of</th><th>for</th><th>when it is full</th></tr>
- *   <tr><td>{@code WireNode}</td><td>unanswered appends and requests to the store</td>
- *       <td>no connection to the store is read</td></tr>
- *   <tr><td>{@code WireNode}</td><td>partial frames</td>
- *       <td>connections with one are read one at a time; who does not complete it is closed</td></tr>
- *   <tr><td>{@code WireNode}</td><td>unsent replies of the store</td>
- *       <td>reads get less data, replies are not encoded; who takes nothing is closed</td></tr>
- *   <tr><td>{@code CallsInFlight}</td><td>calls to the controller</td>
- *       <td>a connection with more than its share is closed</td></tr>
- *   <tr><td>{@code Peers}</td><td>unsent responses of the controller</td><td>the slowest peer is closed</td></tr>
- *   <tr><td>{@code HealthServer}</td><td>all that is unsent at the HTTP port</td><td>the slowest peer is closed</td></tr>
- *   <tr><td>{@code DataApi}</td><td>events that are published over HTTP</td><td>they stay in their sockets</td></tr>
- *   <tr><td>{@code RequestBody}, {@code DataApi}</td><td>bodies and long messages that are arriving</td>
- *       <td>they stay in their sockets</td></tr>
- *   <tr><td>{@code DataApi}, {@code TableRoutes}</td><td>large events, table entries, and pages of these</td>
- *       <td>they are not fetched; the slowest peer is closed</td></tr>
- *   <tr><td>{@code WaitingCommands}</td><td>commands for one partition that is being opened</td>
- *       <td>they are refused</td></tr>
- *   <tr><td>{@code AuditLog}</td><td>events of the audit that are not written yet</td><td>they are dropped</td></tr>
+ * <table> <caption>Budgets</caption>
+ *   <tr><th>Owner</th><th>Covers</th><th>Behavior when full</th></tr>
+ *   <tr><td>{@code WireNode}</td><td>in-flight segment store appends and requests</td> <td>all segment store
+ *       connections are paused</td></tr>
+ *   <tr><td>{@code WireNode}</td><td>partial frames</td> <td>connections with a partial frame are read one at a time;
+ *       stalled peers are disconnected</td></tr>
+ *   <tr><td>{@code WireNode}</td><td>unsent segment store replies</td> <td>reads return less data, encoding is
+ *       deferred; stalled peers are disconnected</td></tr>
+ *   <tr><td>{@code CallsInFlight}</td><td>controller calls</td> <td>connections that exceed their share are
+ *       closed</td></tr>
+ *   <tr><td>{@code Peers}</td><td>unsent controller responses</td> <td>the slowest peer is disconnected</td></tr>
+ *   <tr><td>{@code HealthServer}</td><td>all unsent data on the HTTP port</td> <td>the slowest peer is
+ *       disconnected</td></tr>
+ *   <tr><td>{@code DataApi}</td><td>events published over HTTP</td> <td>sockets are paused</td></tr>
+ *   <tr><td>{@code RequestBody}, {@code DataApi}</td><td>incoming request bodies and large messages</td> <td>sockets
+ *       are paused</td></tr>
+ *   <tr><td>{@code DataApi}, {@code TableRoutes}</td><td>large events, table entries, and pages of either</td>
+ *       <td>fetching is deferred; the slowest peer is disconnected</td></tr>
+ *   <tr><td>{@code WaitingCommands}</td><td>commands for one partition that is opening</td> <td>commands are
+ *       rejected</td></tr>
+ *   <tr><td>{@code AuditLog}</td><td>unwritten audit events</td> <td>events are dropped</td></tr>
  * </table>
  *
- * <p>The store and the controller also have a budget for each connection, so that one peer does not take everything.
+ * <p>The segment store and the controller also have a budget per connection, so that one peer cannot use all the
+ * memory.
  *
- * <p>What is small is limited in number, and only for each connection: requests, waiting reads and writers at the store,
- * producers, transactions and subscriptions of a WebSocket, and the body of an administrative request. Over many connections these can add up; {@link
- * io.headrace.verticles.net.ConnectionLimit} says how many there are.
+ * <p>Small items are limited only by count and per connection: segment store requests, pending reads and writers;
+ * WebSocket producers, transactions and subscriptions; and admin request bodies. These can add up across connections,
+ * whose number is bounded by {@link io.headrace.verticles.net.ConnectionLimit}.
  */
 @NullMarked
 package io.headrace.verticles.net;

@@ -7,10 +7,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * What one principal uses of a port. Thread-safe.
+ * Tracks the quota usage of one principal on one listener. Thread-safe.
  *
- * <p>There is a token bucket for each direction: a budget of one second, in microseconds. Bytes take the time that they take at
- * the rate of the quota, and time gives it back. So the quota may change at any time, and whoever waits gets his turn in order.
+ * <p>Each direction has a token bucket that holds one second, measured in microseconds. A transfer consumes the time
+ * that it would take at the quota rate, and elapsed time refills the bucket. The quota can therefore change at any
+ * time, and waiters are served in order.
  */
 public final class Share {
     private static final long SECOND = 1_000_000;
@@ -21,7 +22,7 @@ public final class Share {
     private final ByteBudget out = new ByteBudget(SECOND);
     private final AtomicLong connections = new AtomicLong();
 
-    /** By which bytes are counted: as it was at the last {@link #refill}. */
+    /** The quota used for byte accounting, as of the last {@link #refill}. */
     private volatile Quota quota;
 
     Share(String principal, Supplier<Quota> present) {
@@ -30,7 +31,7 @@ public final class Share {
         this.quota = present.get();
     }
 
-    /** Lets one connection go on. Permits are granted in order, among all connections of the principal. */
+    /** Allows one connection to proceed. Permits are granted in order across all connections of the principal. */
     public static final class Permit {
         private final ByteBudget bucket;
         private final long micros;
@@ -50,29 +51,29 @@ public final class Share {
             return isGranted;
         }
 
-        /** Lets others go first; to be called if it is not needed any more. */
+        /** Removes this permit from the wait queue. Must be called if the permit is no longer needed. */
         public void cancel() {
             bucket.cancel(micros, granted);
         }
     }
 
-    /** Whether there is a limit to what the principal sends or reads. */
+    /** Returns whether the principal has an inbound or outbound rate limit. */
     public boolean isLimited() {
         Quota now = quota;
         return now.in() != Long.MAX_VALUE || now.out() != Long.MAX_VALUE;
     }
 
     /**
-     * Waits until the principal may send more.
+     * Requests a permit for inbound data.
      *
-     * @param bytes that are counted then; 0 if they have been
-     * @param whenGranted called in this call, or later on any thread
+     * @param bytes the bytes to charge when the permit is granted; 0 if already charged
+     * @param whenGranted called synchronously, or later on any thread
      */
     public Permit in(long bytes, Runnable whenGranted) {
         return await(new Permit(in, micros(bytes, quota.in()), whenGranted));
     }
 
-    /** Waits until the principal may be sent more. */
+    /** Requests a permit for outbound data. */
     public Permit out(Runnable whenGranted) {
         return await(new Permit(out, 0, whenGranted));
     }
@@ -82,12 +83,12 @@ public final class Share {
         return permit;
     }
 
-    /** Counts bytes that the principal has sent already. */
+    /** Records bytes already received from the principal. */
     public void countIn(long bytes) {
         in.reserve(micros(bytes, quota.in()));
     }
 
-    /** Counts bytes that the principal is sent. */
+    /** Records bytes sent to the principal. */
     public void countOut(long bytes) {
         out.reserve(micros(bytes, quota.out()));
     }
@@ -96,27 +97,28 @@ public final class Share {
         return bytes * SECOND / rate;
     }
 
-    /** Counts a connection, and returns whether the principal may have it. */
+    /** Counts a connection and returns whether it is within the quota. */
     boolean connected() {
         return connections.incrementAndGet() <= present.get().connections();
     }
 
-    /** To be called when a connection has ended, or was refused. */
+    /** Must be called when a connection is closed or rejected. */
     public void disconnected() {
         connections.decrementAndGet();
     }
 
-    /** What somebody hears whose connection is refused. */
+    /** Returns the error message for a rejected connection. */
     public String tooManyConnections() {
-        return "the quota of " + principal + " allows " + present.get().connections() + " connections at a time";
+        return "connection quota exceeded for " + principal + " (limit: "
+                + present.get().connections() + ")";
     }
 
-    /** Gives time back. By one thread at a time. */
+    /** Refills both buckets. Must not be called concurrently. */
     void refill(long micros) {
         Quota now = present.get();
         boolean isSame = now.equals(quota);
         quota = now;
-        // Who waits at another rate waits for too long, or not long enough.
+        // Reset the buckets after a quota change, because wait times were computed at the previous rate.
         release(in, isSame ? micros : Long.MAX_VALUE);
         release(out, isSame ? micros : Long.MAX_VALUE);
     }

@@ -15,15 +15,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** What all principals use of one port. Thread-safe. */
+/** Tracks quota usage per principal on one listener. Thread-safe. */
 public final class Shares {
     private static final AttributeKey<Share> SHARE = AttributeKey.valueOf(Shares.class, "share");
     private static final long PAUSE_MICROS = 20_000;
 
     /**
-     * A connection that counts until {@link Share#disconnected}.
+     * A registered connection, counted until {@link Share#disconnected} is called.
      *
-     * @param isAllowed false if the principal has too many
+     * @param isAllowed false if the principal has exceeded its connection quota
      */
     public record Connected(Share share, boolean isAllowed) {}
 
@@ -37,13 +37,13 @@ public final class Shares {
     }
 
     /**
-     * Counts a connection.
+     * Registers a connection.
      *
-     * @param principal as {@link io.headrace.security.Principal#id} has it
+     * @param principal the ID from {@link io.headrace.security.Principal#id}
      */
     public Connected connect(String principal) {
         boolean[] isAllowed = {true};
-        // In one step, so that the share is not removed as idle meanwhile.
+        // Update atomically, so that the entry is not concurrently removed as idle.
         Share share = byPrincipal.compute(principal, (id, known) -> {
             Share found = known == null ? new Share(id, () -> access.quotaOf(id)) : known;
             isAllowed[0] = found.connected();
@@ -53,9 +53,9 @@ public final class Shares {
     }
 
     /**
-     * Counts a connection of HTTP for the first principal who uses it, and from then on what it transfers.
+     * Charges an HTTP connection and all its subsequent traffic to the first principal that uses it.
      *
-     * @return why he may not have it; empty if he may
+     * @return the rejection reason, or an empty string if the connection is admitted
      */
     public String admit(Channel connection, String principal) {
         if (connection.attr(SHARE).get() != null) {
@@ -97,7 +97,9 @@ public final class Shares {
         }
     }
 
-    /** Completes when more may be read from a connection that was {@linkplain #admit admitted}. */
+    /**
+     * Returns a future that completes when the quota allows reading from an {@linkplain #admit admitted} connection.
+     */
     public static Future<Void> awaitIn(Channel connection) {
         Share share = connection.attr(SHARE).get();
         if (share == null) {
@@ -108,7 +110,7 @@ public final class Shares {
         return permit.future();
     }
 
-    /** Completes when more may be sent over a connection that was {@linkplain #admit admitted}. */
+    /** Returns a future that completes when the quota allows writing to an {@linkplain #admit admitted} connection. */
     public static Future<Void> awaitOut(Channel connection) {
         Share share = connection.attr(SHARE).get();
         if (share == null) {
@@ -119,7 +121,7 @@ public final class Shares {
         return permit.future();
     }
 
-    /** To be called some times a second: lets those go on whose turn it is. */
+    /** Refills the token buckets and grants the permits that are due. Should be called several times per second. */
     public void refill() {
         if (isRefilling.compareAndSet(false, true)) {
             long now = System.nanoTime();

@@ -12,14 +12,16 @@ import io.headrace.verticles.host.Partitions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 
-/** Counts the streams of a scope before somebody with a quota creates another one. */
+/** Enforces the per-scope stream quota when a principal creates a stream. */
 public final class StreamQuota {
     private StreamQuota() {}
 
     /**
-     * Looks whether somebody may create a stream. He may try one that exists: applications do so at each start.
+     * Checks whether a principal may create a stream. Requests for an existing stream are allowed, because applications
+     * issue them at every startup.
      *
-     * @return why not; empty if he may. Completes on any thread, and fails if the scope's partition does not answer
+     * @return the rejection reason, or an empty string if allowed. Completes on any thread, and fails if the scope's
+     *     partition does not reply
      */
     public static Future<String> check(
             Partitions<StreamCommand, StreamReply> partitions, Access access, Principal by, StreamName stream) {
@@ -27,8 +29,8 @@ public final class StreamQuota {
         if (most == Long.MAX_VALUE) {
             return Future.succeededFuture("");
         }
-        String refusal = "the quota of " + by.id() + " allows " + most + " streams in a scope, and " + stream.scope()
-                + " has them";
+        String refusal =
+                "stream quota exceeded for " + by.id() + " in scope " + stream.scope() + " (limit: " + most + ")";
         return count(partitions, stream.scope(), "", 0, most)
                 .compose(count -> count < most ? Future.succeededFuture(true) : exists(partitions, stream))
                 .map(isAllowed -> isAllowed ? "" : refusal);
@@ -55,7 +57,7 @@ public final class StreamQuota {
         return answered.future();
     }
 
-    /** Streams that belong to others are not counted: readers and watermarks have some of their own. */
+    /** Counts user streams only, excluding the internal streams for reader groups and watermarks. */
     private static Future<Long> count(
             Partitions<StreamCommand, StreamReply> partitions, String scope, String token, long before, long most) {
         return ask(partitions, new StreamCommand.ListStreams(scope, token, StreamCommand.MAX_PAGE))

@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Keeps each principal within his {@link io.headrace.security.Quota}, in all connections that he has to a port. Whoever sends or
- * reads too fast is slowed down: his connections are not read from until it is their turn. Only too many connections and too many
- * streams are refused.
+ * Enforces each principal's {@link io.headrace.security.Quota} across all its connections to a listener. A principal
+ * that exceeds a rate limit is throttled by pausing its connections. Only the connection and stream limits cause
+ * rejections. Classes are thread-safe.
  */
 @NullMarked
 package io.headrace.verticles.quota;

@@ -6,19 +6,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lock-free queue of answers from partitions to a connection: many event loops add, one takes all. Its length is
- * bounded by the connection's unanswered requests, since each is answered once.
+ * A lock-free multi-producer, single-consumer queue of replies from partitions to one connection. Each request has
+ * exactly one reply, so the connection's in-flight requests bound the queue length.
  */
 final class AnswerQueue {
 
-    /** The outcome of a request. It can be added to one queue, once. */
+    /** The outcome of a request. An instance can be enqueued only once. */
     abstract static class Answer {
         private @Nullable Answer next;
 
-        /** Passes the answer on to the peer; on the connection's loop. */
+        /** Sends the reply to the peer. Called on the connection's event loop. */
         abstract void deliver();
 
-        /** The connection is gone: lets go of what the answer holds. On any thread. */
+        /** Releases the reply's resources after the connection has closed. Called on any thread. */
         abstract void discard();
     }
 
@@ -30,10 +30,10 @@ final class AnswerQueue {
         void discard() {}
     };
 
-    /** A stack: the newest answer first. */
+    /** The top of a stack, with the newest reply first. */
     private final AtomicReference<@Nullable Answer> newest = new AtomicReference<>();
 
-    /** Adds an answer, or discards it if the queue is closed. Returns true if the consumer must be woken up. */
+    /** Adds a reply, or discards it if the queue is closed. Returns true if the consumer must be woken up. */
     boolean add(Answer answer) {
         while (true) {
             Answer head = newest.get();
@@ -49,9 +49,9 @@ final class AnswerQueue {
     }
 
     /**
-     * Takes all answers and delivers them, each producer's in its order.
+     * Removes and delivers all replies, preserving each producer's order.
      *
-     * @param failed receives what a delivery throws; the others are delivered all the same
+     * @param failed receives any exception thrown by a delivery; the remaining replies are still delivered
      */
     void deliverAll(Consumer<RuntimeException> failed) {
         Answer taken = newest.get();
@@ -85,7 +85,7 @@ final class AnswerQueue {
         return newest.get() == CLOSED;
     }
 
-    /** Discards what is in the queue and whatever comes later. */
+    /** Discards all queued replies and any that are added later. */
     void close() {
         Answer answer = newest.getAndSet(CLOSED);
         while (answer != null) {

@@ -9,10 +9,10 @@ import io.headrace.codecs.wire.WireCommand;
 import io.headrace.codecs.wire.WireFormatException;
 import io.headrace.engine.dispatch.TypeTable;
 
-/** Says what is done with each type of command that a peer may send. All connections share the table. */
+/** Dispatches wire commands to their handlers by type. All connections share the handler table. */
 final class Commands {
 
-    /** Executes commands of one type. Throws a {@link WireFormatException} if the connection has to be closed. */
+    /** Executes commands of one type. Throws {@link WireFormatException} if the connection must be closed. */
     @FunctionalInterface
     interface Handler<C> {
         void execute(WireConnection connection, C command);
@@ -48,7 +48,7 @@ final class Commands {
         handlers.check();
     }
 
-    /** @throws WireFormatException if the connection has to be closed */
+    /** @throws WireFormatException if the connection must be closed */
     static void execute(WireConnection connection, WireCommand command) {
         ALL.handlers.get(command).execute(connection, command);
     }
@@ -57,21 +57,23 @@ final class Commands {
         handlers.put(type, (connection, command) -> handler.execute(connection, type.cast(command)));
     }
 
-    /** Adds a request, which is only executed if its token allows that. */
+    /** Registers a request handler that runs only if the request's token authorizes it. */
     <C extends Request> void putRequest(Class<C> type, Handler<? super C> handler) {
         put(type, (connection, request) -> {
             if (connection.guard().admits(request)) {
                 int nameLength = request.segment().length();
                 if (nameLength > AppendStream.MAX_SEGMENT_NAME) {
-                    throw new WireFormatException("a segment name has " + nameLength + " characters, more than "
-                            + AppendStream.MAX_SEGMENT_NAME);
+                    throw new WireFormatException("segment name must be at most " + AppendStream.MAX_SEGMENT_NAME
+                            + " characters, got " + nameLength);
                 }
                 handler.execute(connection, request);
             }
         });
     }
 
-    /** Adds commands that only servers send, or that only make sense inside of others. */
+    /**
+     * Registers a failing handler for commands that only servers send, or that are valid only inside other commands.
+     */
     private void putUnexpected(Class<?> type) {
         if (type.isSealed()) {
             for (Class<?> permitted : type.getPermittedSubclasses()) {
@@ -79,7 +81,7 @@ final class Commands {
             }
         } else {
             put(type.asSubclass(WireCommand.class), (connection, command) -> {
-                throw new WireFormatException(type.getSimpleName() + " is not for a store");
+                throw new WireFormatException("unexpected command " + type.getSimpleName());
             });
         }
     }
@@ -88,7 +90,7 @@ final class Commands {
         connection.send(WireCommand.Hello.CURRENT);
         if (!hello.isCompatible()) {
             throw new WireFormatException(
-                    "it speaks versions " + hello.lowVersion() + " to " + hello.highVersion() + " of the protocol");
+                    "unsupported protocol versions " + hello.lowVersion() + " to " + hello.highVersion());
         }
     }
 }

@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The requests of one connection that wait for partitions in {@link Transit}. They count as in flight, which bounds them. Confined to
- * the connection's event loop.
+ * Holds one connection's requests for partitions that are in transit ({@link Transit}). The requests count as in
+ * flight, which bounds their memory. Confined to the connection's event loop.
  */
 final class DeferredRequests {
-    /** @param deadline by the nano clock */
+    /** @param deadline a {@link System#nanoTime} value */
     private record Request(Object key, int partition, int bytes, long deadline, Runnable submit) {}
 
     private final WireNode node;
@@ -30,8 +30,8 @@ final class DeferredRequests {
     /**
      * Defers a request.
      *
-     * @param key that no other deferred request has
-     * @param submit hands the request to its partition, or refuses it if that is not here
+     * @param key a key that is unique among the deferred requests
+     * @param submit submits the request to its partition, or rejects it if the partition is not local
      */
     void add(Object key, int partition, int bytes, Runnable submit) {
         flow.requestSubmitted(bytes);
@@ -43,7 +43,7 @@ final class DeferredRequests {
         return requests.containsKey(key);
     }
 
-    /** Submits the request with this key at once, if there is one. */
+    /** Immediately submits the request with the given key, if any. */
     void resume(Object key) {
         Request request = requests.isEmpty() ? null : requests.remove(key);
         if (request != null) {
@@ -52,7 +52,7 @@ final class DeferredRequests {
         }
     }
 
-    /** Submits those whose partitions have arrived, here or elsewhere, and those whose time is up. */
+    /** Submits the requests that have timed out or whose partitions are no longer in transit. */
     void resumeDue(long now) {
         for (Request request : List.copyOf(requests.values())) {
             if (now - request.deadline >= 0 || !isInTransit(request.partition)) {

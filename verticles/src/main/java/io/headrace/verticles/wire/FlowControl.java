@@ -10,11 +10,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Back-pressure for one connection: stops reading its socket while it, or the node, has too much in flight. Everything
- * runs on the event loop of the socket, except that {@link #unsent} counts for any thread.
+ * Applies back-pressure to one connection by pausing its socket while the connection or the node has too much data in
+ * flight. Confined to the socket's event loop, except for the thread-safe {@link #unsent} budget.
  */
 final class FlowControl {
-    /** Interval of keep-alives to a peer that is not read from: clients give up on a silent server. */
+    /** Keep-alive interval for paused connections. Clients disconnect from a server that sends nothing. */
     static final long KEEP_ALIVE_MILLIS = 3_000;
 
     private final WireNode node;
@@ -29,23 +29,23 @@ final class FlowControl {
     private int requests;
     private int reads;
 
-    /** Whether the next command was found to be one that waits while the node holds writers. */
+    /** Whether the next command is a write that must wait while the node has paused writes. */
     private boolean isWriteNext;
 
-    /** What the principal uses; null until he is known. */
+    /** The principal's quota usage; null until the principal is identified. */
     private @Nullable Share share;
 
-    /** That of the next command, if it has to wait for it. */
+    /** The quota permit that the next command is waiting for, if any. */
     private @Nullable Permit permit;
 
     private boolean isPaused;
     private boolean isWaitingForNode;
     private boolean isClosed;
 
-    /** When reading stopped or the last keep-alive was due, by the nano clock. */
+    /** The {@link System#nanoTime} at which the socket was paused or the last keep-alive was due. */
     private long silentSince;
 
-    /** @param parse executes the commands that have been received, and then calls {@link #parsed} */
+    /** @param parse executes the received commands and then calls {@link #parsed} */
     FlowControl(WireNode node, Context context, NetSocket socket, Runnable parse) {
         this.node = node;
         this.options = node.options();
@@ -57,17 +57,17 @@ final class FlowControl {
         this.partialFrame = new PartialFrame(node, System.nanoTime());
     }
 
-    /** For appends and requests, from when they are handed to a partition until they are answered. */
+    /** Returns the budget for appends and requests, which count from submission until the partition replies. */
     ByteBudget requestBytes() {
         return requestBytes;
     }
 
-    /** For replies, from when a partition has made them until the peer has taken them. Thread-safe. */
+    /** Returns the budget for replies, which count from creation until their socket write completes. Thread-safe. */
     ByteBudget unsent() {
         return unsent;
     }
 
-    /** Counts a request other than an append; a read only while it is deferred. */
+    /** Counts a request other than an append. Reads count only while they are deferred. */
     void requestSubmitted(int bytes) {
         requests++;
         requestBytes.reserve(bytes);
@@ -78,7 +78,7 @@ final class FlowControl {
         requestBytes.release(bytes);
     }
 
-    /** Counts a read, which may wait for data; false if there are too many. */
+    /** Counts a read, which may wait for data. Returns false if too many reads are pending. */
     boolean readSubmitted() {
         if (reads >= options.waitingReads()) {
             return false;
@@ -95,7 +95,7 @@ final class FlowControl {
         return partialFrame;
     }
 
-    /** Notes whether the next command may have to wait: see {@link WireNode#holdAppends}. */
+    /** Records whether the next command is a write that may have to wait; see {@link WireNode#holdAppends}. */
     void setWriteNext(boolean isWrite) {
         isWriteNext = isWrite;
     }
@@ -108,7 +108,7 @@ final class FlowControl {
         return isWriteNext && node.holdsAppends();
     }
 
-    /** Sets what the principal uses, of which this connection is a part. */
+    /** Charges this connection to a principal's quota. */
     void isPartOf(Share ofPrincipal) {
         share = ofPrincipal;
     }
@@ -118,10 +118,9 @@ final class FlowControl {
     }
 
     /**
-     * Whether the quota of the principal permits the next command now. If it does not, the connection is not read
-     * from until it is.
+     * Returns whether the principal's quota allows the next command. If not, the connection is paused until it does.
      *
-     * @param type code of the command
+     * @param type the command type code
      */
     boolean isPermitted(int type, int bytes) {
         Share of = share;
@@ -142,21 +141,21 @@ final class FlowControl {
         return permit != null && !permit.isGranted();
     }
 
-    /** Counts bytes that the peer has sent, and that need no permit. */
+    /** Records inbound bytes that do not require a permit. */
     void received(int bytes) {
         if (share != null) {
             share.countIn(bytes);
         }
     }
 
-    /** Counts bytes that the peer is sent. */
+    /** Records outbound bytes. */
     void sent(int bytes) {
         if (share != null) {
             share.countOut(bytes);
         }
     }
 
-    /** Whether no more commands may be executed now. */
+    /** Returns whether command execution must pause. */
     boolean isFull() {
         return isHeld()
                 || awaitsPermit()
@@ -166,7 +165,7 @@ final class FlowControl {
                 || node.requestBytes().isFull();
     }
 
-    /** Whether usage is well below the limits, so that reading does not stop and resume with every answer. */
+    /** Returns whether usage is well below the limits. This hysteresis avoids pausing and resuming on every reply. */
     private boolean hasRoom() {
         return !isHeld()
                 && !awaitsPermit()
@@ -177,9 +176,10 @@ final class FlowControl {
     }
 
     /**
-     * Whether one more reply may be encoded. Even if the node has no room, a peer that has taken everything gets one.
+     * Returns whether another reply may be encoded. A peer with no backlog is always allowed one, even if the node's
+     * budget is full.
      *
-     * @param pending bytes that this peer has not taken yet
+     * @param pending the number of unsent bytes for this peer
      */
     boolean mayReply(int pending) {
         return pending == 0
@@ -187,10 +187,11 @@ final class FlowControl {
     }
 
     /**
-     * Stops or resumes reading after commands have been executed.
+     * Pauses or resumes the socket after commands have been executed.
      *
-     * @param partialBytes received of what is not complete yet
-     * @param isStopped whether a limit was reached: received commands may wait, even if there is room again by now
+     * @param partialBytes the bytes received for an incomplete frame or append
+     * @param isStopped whether parsing stopped at a limit; commands may then still be buffered, even if capacity is
+     *     available again
      */
     void parsed(int partialBytes, boolean isStopped) {
         boolean isFull = isStopped || isFull();
@@ -209,17 +210,17 @@ final class FlowControl {
         waitForNode();
     }
 
-    /** To be called when answers have been delivered. */
+    /** Must be called after replies have been delivered. */
     void answered() {
         if (isPaused) {
             resumeIfPossible();
         } else if (!isClosed && isFull()) {
-            // The peer does not take its replies.
+            // The peer is not reading its replies.
             parsed(partialFrame.bytes(), true);
         }
     }
 
-    /** To be called after everything that makes room. */
+    /** Must be called whenever capacity is released. */
     void resumeIfPossible() {
         if (isPaused && !isClosed) {
             if (hasRoom()) {
@@ -243,9 +244,10 @@ final class FlowControl {
     }
 
     /**
-     * Whether the connection has to be closed, because the peer takes nothing while others need the memory of its replies.
+     * Returns whether the connection must be closed because the peer is stalled while the node is under memory
+     * pressure.
      *
-     * @param idleNanos how long it has taken nothing
+     * @param idleNanos the time since the peer last read any data
      */
     boolean isTooSlow(long idleNanos) {
         return TimeUnit.NANOSECONDS.toMillis(idleNanos) > options.limits().stalledMillis()
@@ -253,8 +255,8 @@ final class FlowControl {
     }
 
     /**
-     * Whether to send a keep-alive, because the peer has not been read from for some time: its own get no answer. This
-     * also notices a dead peer.
+     * Returns whether a keep-alive is due. The server sends keep-alives on a paused connection because it cannot
+     * respond to the peer's. They also detect dead peers.
      */
     boolean isKeepAliveDue(long now) {
         if (!isPaused || now - silentSince <= TimeUnit.MILLISECONDS.toNanos(KEEP_ALIVE_MILLIS)) {
@@ -264,12 +266,18 @@ final class FlowControl {
         return true;
     }
 
-    /** Releases an append or request whose answer is discarded, because the connection is gone. Thread-safe. */
+    /**
+     * Releases the bytes of an append or request whose reply is discarded because the connection has closed.
+     * Thread-safe.
+     */
     void discarded(int bytes) {
         node.requestBytes().release(bytes);
     }
 
-    /** Releases what the connection itself holds. Appends, requests and replies count for as long as they take memory. */
+    /**
+     * Releases the connection's own reservations. Appends, requests and replies remain counted for as long as they hold
+     * memory.
+     */
     void close() {
         isClosed = true;
         if (permit != null) {

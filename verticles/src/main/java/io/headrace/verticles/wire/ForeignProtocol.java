@@ -4,7 +4,7 @@ package io.headrace.verticles.wire;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** Recognises clients of other protocols by the first bytes of a connection, to name them in the log. */
+/** Detects other protocols from the first bytes of a connection, for log messages. */
 final class ForeignProtocol {
     private static final List<String> HTTP_METHODS =
             List.of("GET ", "PUT ", "POST", "HEAD", "DELE", "OPTI", "PATC", "CONN", "TRAC");
@@ -12,22 +12,22 @@ final class ForeignProtocol {
     private ForeignProtocol() {}
 
     /**
-     * Describes eight bytes that should have been the header of a frame.
+     * Describes eight bytes that are not a valid frame header.
      *
      * @param type the first four bytes
-     * @param length the next four
+     * @param length the next four bytes
      */
     static String describe(int type, int length, int controllerPort) {
         String text = text(type);
         if (text.equals("PRI ")) {
-            return "it looks like HTTP/2 (a gRPC client?): the controller port is "
-                    + (controllerPort == 0 ? "another one" : controllerPort);
+            return "input looks like HTTP/2; gRPC clients must use the controller port"
+                    + (controllerPort == 0 ? "" : " " + controllerPort);
         }
         if (HTTP_METHODS.contains(text)) {
-            return "it looks like HTTP: this port speaks the store's wire protocol only";
+            return "input looks like HTTP, but this port serves only the segment store wire protocol";
         }
         if (type >>> 16 == 0x1603) {
-            return "it looks like TLS: this port is not encrypted";
+            return "input looks like TLS, but TLS is not enabled on this port";
         }
         return "unknown command " + type + " with length " + Integer.toUnsignedString(length);
     }

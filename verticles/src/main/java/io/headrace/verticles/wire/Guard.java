@@ -28,17 +28,19 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Lets the requests and writers of one connection do what their tokens allow. Confined to its event loop. */
+/**
+ * Authorizes the requests and writers on one connection against their tokens. Confined to the connection's event loop.
+ */
 final class Guard {
-    /** What a request needs. */
+    /** The access level that a request requires. */
     enum Need {
         READ,
         UPDATE,
-        /** The cluster's own token: clients never ask for it. */
+        /** Requires the internal cluster token, which clients never request. */
         CLUSTER
     }
 
-    /** A request that is not here is refused. */
+    /** The required access by request type. Unlisted types are denied. */
     static final Map<Class<? extends Request>, Need> NEEDS = Map.ofEntries(
             Map.entry(AppendCommand.SetupAppend.class, Need.UPDATE),
             Map.entry(SegmentRequest.ReadSegment.class, Need.READ),
@@ -65,10 +67,10 @@ final class Guard {
             Map.entry(AdminRequest.FlushToStorage.class, Need.CLUSTER),
             Map.entry(AdminRequest.ListStorageChunks.class, Need.CLUSTER));
 
-    /** How often it is checked whether writers may still append. */
+    /** Interval at which writer authorization is rechecked. */
     private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Tokens that are kept, so that each is only verified once. */
+    /** Maximum number of cached tokens. The cache avoids verifying a token repeatedly. */
     private static final int KNOWN = 16;
 
     private final WireConnection connection;
@@ -77,7 +79,7 @@ final class Guard {
     private final Shares shares;
     private final Map<String, StoreToken> known = new LinkedHashMap<>(0, 0.75f, true);
 
-    /** By the nano clock. */
+    /** The {@link System#nanoTime} of the last writer check. */
     private long writersChecked = System.nanoTime();
 
     Guard(WireConnection connection, WireNode node) {
@@ -87,7 +89,7 @@ final class Guard {
         this.shares = node.shares();
     }
 
-    /** Whether a request may be executed. If not, it is answered here. */
+    /** Returns whether a request is authorized. If not, sends the error reply. */
     boolean admits(Request request) {
         Verdict verdict = check(request);
         if (verdict != Verdict.ALLOWED) {
@@ -96,7 +98,9 @@ final class Guard {
         return verdict == Verdict.ALLOWED && hasRoomFor(request);
     }
 
-    /** Counts the connection for whoever uses it first. If he has too many already, it ends here. */
+    /**
+     * Charges the connection to the first principal that uses it, and closes it if the connection quota is exceeded.
+     */
     private boolean hasRoomFor(Request request) {
         if (access == Access.OPEN || connection.flow().isPartOfShare()) {
             return true;
@@ -112,9 +116,9 @@ final class Guard {
     }
 
     /**
-     * Whether a command asks for data, and sends none.
+     * Returns whether a command only reads data.
      *
-     * @param type its code
+     * @param type the command type code
      */
     static boolean isRead(int type) {
         return NEEDS.get(WireDecoder.typeOf(type)) == Need.READ;
@@ -122,7 +126,7 @@ final class Guard {
 
     private void refuse(Request request, Verdict verdict) {
         log.warn(
-                "connection from {}: {} of {} is refused: {}",
+                "Denied request from {}: {} on segment {}: {}",
                 connection.peer(),
                 request.getClass().getSimpleName(),
                 request.segment(),
@@ -137,7 +141,7 @@ final class Guard {
         }
     }
 
-    /** Notes a refusal in the audit, unless a new token is all that it takes. Returns its reason. */
+    /** Records a denial in the audit trail, unless the token only needs renewal. Returns the denial reason. */
     private String note(Request request, Verdict verdict) {
         StoreToken token = token(request);
         Origin from = new Origin(Origin.STORE, String.valueOf(connection.peer().hostAddress()));
@@ -146,7 +150,7 @@ final class Guard {
             return token.problem();
         }
         if (verdict == Verdict.RENEW) {
-            return "the token of " + token.bearer() + " does not count any more";
+            return "token for " + token.bearer() + " is no longer valid";
         }
         Need need = needOf(request);
         boolean isForUsers = need == Need.READ || need == Need.UPDATE;
@@ -158,12 +162,12 @@ final class Guard {
         Level present = isForUsers ? token.levelOf(request.segment(), System.currentTimeMillis()) : Level.NONE;
         access.audit()
                 .add(AuditEvent.refused(from, token.bearer(), request.getClass().getSimpleName(), needed, present));
-        return "it needs " + needed + ", and the token of " + token.bearer() + " has " + present;
+        return "requires " + needed + ", but the token for " + token.bearer() + " grants " + present;
     }
 
     /**
-     * Ends the connection if a writer may no longer append. Its client gets another token and sets its writers up again,
-     * if it may. To be called some times a second.
+     * Closes the connection if a writer is no longer authorized to append. If still permitted, the client then obtains
+     * a new token and sets up its writers again. Should be called several times per second.
      */
     void checkWriters(Collection<Writer> writers, long now) {
         if (now - writersChecked > CHECK_NANOS) {
@@ -202,14 +206,14 @@ final class Guard {
         }
         Level level = need == Need.READ ? Level.READ : Level.READ_UPDATE;
         Verdict verdict = token.check(request.segment(), level, now);
-        // The source of a merge is gone afterwards.
+        // A merge deletes its source, so authorize the source as well.
         return verdict == Verdict.ALLOWED && request instanceof MergeSegments merge
                 ? token.check(merge.source(), level, now)
                 : verdict;
     }
 
     private static @Nullable Need needOf(Request request) {
-        // A client deletes the segment in which it has collected a large event, if that was not merged.
+        // Clients delete the transient segment for a large event if it was not merged.
         boolean isOwn =
                 request instanceof SegmentRequest.DeleteSegment && SegmentName.isTransientSegment(request.segment());
         return isOwn ? Need.UPDATE : NEEDS.get(request.getClass());

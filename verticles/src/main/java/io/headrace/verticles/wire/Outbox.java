@@ -10,9 +10,9 @@ import io.vertx.core.net.NetSocket;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects encoded replies and writes them to the socket, one write at a time. Replies that are added during a write go
- * into the next one, so that many share a system call. This also keeps buffers out of the queue of Vert.x, which does
- * not release them when a connection dies. Confined to the connection's event loop.
+ * Buffers encoded replies and writes them to the socket, one write at a time. Replies added during a write are batched
+ * into the next one to save system calls. This also keeps buffers out of the Vert.x write queue, which leaks them when
+ * a connection fails. Confined to the connection's event loop.
  */
 final class Outbox {
     private static final int FIRST_BYTES = 512;
@@ -27,24 +27,24 @@ final class Outbox {
     /** Small replies are appended to this buffer. */
     private @Nullable ByteBuf tail;
 
-    /** Everything before the tail, once a larger piece was added. */
+    /** The data before the tail; null until a large buffer is added. */
     private @Nullable CompositeByteBuf pieces;
 
     private int bytesInFlight;
     private boolean closed;
 
-    /** Bytes of this outbox that are reserved in {@link #unsent}. */
+    /** The number of bytes that this outbox has reserved in {@link #unsent}. */
     private int reserved;
 
-    /** Bytes of the current write that the socket had taken when last checked. */
+    /** Progress of the current write at the last check, in bytes. */
     private long lastTaken = NOT_SEEN;
 
-    /** When {@link #lastTaken} last changed, by the nano clock. */
+    /** The {@link System#nanoTime} at which {@link #lastTaken} last changed. */
     private long lastTakenAt;
 
     /**
-     * @param unsent counts the bytes held here
-     * @param written called after each write, also after one that failed
+     * @param unsent the budget charged for buffered bytes
+     * @param written called after each write, whether or not it succeeded
      */
     Outbox(NetSocket socket, WireCounters counters, ByteBudget unsent, Runnable written) {
         this.socket = socket;
@@ -53,7 +53,7 @@ final class Outbox {
         this.written = written;
     }
 
-    /** The buffer to encode the next small reply into. */
+    /** Returns the buffer into which the next small reply is encoded. */
     ByteBuf tail() {
         ByteBuf current = tail;
         if (current == null) {
@@ -79,12 +79,12 @@ final class Outbox {
         count();
     }
 
-    /** Bytes that the peer has not taken yet. */
+    /** Returns the number of bytes that are buffered or being written. */
     int pendingBytes() {
         return bytesInFlight + unsentBytes();
     }
 
-    /** Writes all collected replies. If a write is under way, they follow when it ends. */
+    /** Writes all buffered replies. If a write is in progress, they are written when it completes. */
     void flush() {
         count();
         if (closed || bytesInFlight > 0 || unsentBytes() == 0) {
@@ -105,14 +105,14 @@ final class Outbox {
         });
     }
 
-    /** Drops what was not sent; to be called at the latest when the socket is closed. */
+    /** Discards unsent data. Must be called no later than when the socket closes. */
     void close() {
         closed = true;
         takeAll().release();
         count();
     }
 
-    /** How long the peer has taken nothing of the current write, as observed by successive calls. */
+    /** Returns how long the current write has been stalled, as observed by successive calls. */
     long nanosWithoutProgress(long now) {
         if (bytesInFlight == 0) {
             return 0;

@@ -6,10 +6,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part that has arrived of one connection's next frame or append. Its bytes count in a budget of the node. While that
- * is full, connections with a part of a frame are not read, except for one at a time: completing its frame makes room. A
- * peer that does not complete a frame in time loses its connection; time during which this side does not read does not
- * count. Confined to the connection's event loop.
+ * Tracks the partially received frame or append of one connection against a node-wide budget. While the budget is full,
+ * only one connection with a partial frame is read at a time, so that completing its frame frees capacity. A peer that
+ * does not complete a frame in time is disconnected; time during which the server has paused the socket is excluded.
+ * Confined to the connection's event loop.
  */
 final class PartialFrame {
     private final ByteBudget node;
@@ -18,13 +18,13 @@ final class PartialFrame {
 
     private int bytes;
 
-    /** Whether this is the connection that is read although the node's budget is full. */
+    /** Whether this is the one connection that is read while the node's budget is full. */
     private boolean isExempt;
 
     private boolean hasCompletedOne;
     private boolean isHeldUp;
 
-    /** When the time for the current frame began, by the nano clock. */
+    /** The {@link System#nanoTime} at which the timeout for the current frame started. */
     private long since;
 
     PartialFrame(WireNode node, long now) {
@@ -34,18 +34,18 @@ final class PartialFrame {
         this.since = now;
     }
 
-    /** Notes that a frame was complete. */
+    /** Records the completion of a frame. */
     void completed() {
         hasCompletedOne = true;
-        isHeldUp = true; // so that update restarts the time for the next frame
+        isHeldUp = true; // makes update() restart the timeout for the next frame
         endExemption();
     }
 
     /**
      * Updates the state after parsing.
      *
-     * @param size bytes held of an incomplete frame or append
-     * @param isPaused whether this side has stopped reading because of another limit
+     * @param size the bytes buffered for an incomplete frame or append
+     * @param isPaused whether the socket is paused because of another limit
      */
     void update(int size, boolean isPaused, long now) {
         node.resize(bytes, size);
@@ -54,7 +54,7 @@ final class PartialFrame {
             since = now;
         }
         if (isPaused) {
-            endExemption(); // another connection may go on meanwhile
+            endExemption(); // lets another connection proceed
         }
         isHeldUp = isPaused;
     }
@@ -63,7 +63,10 @@ final class PartialFrame {
         return bytes;
     }
 
-    /** Whether the node has room for more of this frame. For the beginning of one there is room up to twice the limit. */
+    /**
+     * Returns whether the node has capacity for more of this frame. A new frame may start while usage is below twice
+     * the limit.
+     */
     boolean mayGrow() {
         if (!node.isFull() || (bytes == 0 && node.inFlight() < 2 * node.limit())) {
             return true;
@@ -72,7 +75,7 @@ final class PartialFrame {
         return isExempt;
     }
 
-    /** Why the connection has to be closed, or null if the peer is in time. */
+    /** Returns the reason to close the connection, or null if no timeout has expired. */
     @Nullable
     String timeout(long now) {
         if (isHeldUp || (hasCompletedOne && bytes == 0)) {
@@ -80,14 +83,14 @@ final class PartialFrame {
         }
         long millis = TimeUnit.NANOSECONDS.toMillis(now - since);
         if (!hasCompletedOne && millis > limits.firstFrameMillis()) {
-            return "no command came within " + limits.firstFrameMillis() + " ms";
+            return "no command received within " + limits.firstFrameMillis() + " ms";
         }
         if (bytes > 0 && millis > limits.frameMillis()) {
-            return "a command was not complete after " + limits.frameMillis() + " ms";
+            return "incomplete command timed out after " + limits.frameMillis() + " ms";
         }
         if (bytes > 0 && node.isFull() && millis > limits.stalledMillis()) {
-            return "a command was not complete after " + limits.stalledMillis()
-                    + " ms, while the node has too many incomplete commands";
+            return "incomplete command timed out after " + limits.stalledMillis()
+                    + " ms because the node has too many incomplete commands";
         }
         return null;
     }

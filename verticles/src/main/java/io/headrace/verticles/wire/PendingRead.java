@@ -15,11 +15,11 @@ import io.headrace.verticles.wire.AnswerQueue.Answer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read that is not answered yet. Replies repeat its segment and offset, by which readers find the request. Many reads
- * may wait for long, so nothing else of the request is kept.
+ * An in-flight read. The reply echoes the segment and offset, which readers use to match it to the request. Other
+ * request fields are dropped, because many reads may be pending for a long time.
  */
 final class PendingRead extends Answer implements ReplyTo<SegmentReply>, ReplyRoom {
-    /** Least that a read may return, if there is no room: about as much as its reply takes without data. */
+    /** Minimum read size when the budget is full; roughly the size of an empty reply. */
     private static final int MIN_BYTES = 256;
 
     private final WireConnection connection;
@@ -32,7 +32,10 @@ final class PendingRead extends Answer implements ReplyTo<SegmentReply>, ReplyRo
     private String lost = "";
     private int reserved;
 
-    /** @param token of the request: it may have waited for long, and the permission may be gone */
+    /**
+     * @param token the request's token, rechecked on delivery because the permission may be revoked while the read
+     *     waits
+     */
     PendingRead(WireConnection connection, ReadSegment read, StoreToken token) {
         this.token = token;
         this.connection = connection;
@@ -41,7 +44,10 @@ final class PendingRead extends Answer implements ReplyTo<SegmentReply>, ReplyRo
         this.requestId = read.requestId();
     }
 
-    /** Half of what is left, so that something is left for the next read. So replies never exceed the limits by much. */
+    /**
+     * Returns half of the remaining budget. This leaves capacity for the next read, so replies exceed the limits only
+     * slightly.
+     */
     @Override
     public int bytes() {
         long half = connection.flow().unsent().available() / 2;
@@ -74,7 +80,7 @@ final class PendingRead extends Answer implements ReplyTo<SegmentReply>, ReplyRo
     @Override
     void deliver() {
         connection.flow().readAnswered();
-        connection.flow().unsent().release(reserved); // the outbox reserves them again until the peer has taken them
+        connection.flow().unsent().release(reserved); // the outbox reserves these bytes again
         SegmentReply answer = reply;
         if (answer instanceof SegmentReply.Data data
                 && token.check(segment, Level.READ, System.currentTimeMillis()) != Verdict.ALLOWED) {
@@ -86,10 +92,10 @@ final class PendingRead extends Answer implements ReplyTo<SegmentReply>, ReplyRo
         } else if (answer instanceof SegmentReply.Refusal refusal) {
             connection.send(PendingRequest.refusal(refusal, requestId, segment, offset));
         } else if (answer == null) {
-            // The client can safely repeat the read, and the segment's present owner will answer it.
+            // The client can safely retry the read on the segment's current owner.
             connection.send(new WrongHost(requestId, segment, "", lost));
         } else {
-            throw new IllegalStateException("a read is not answered with " + answer);
+            throw new IllegalStateException("unexpected reply to a read: " + answer);
         }
     }
 

@@ -16,10 +16,7 @@ import io.headrace.verticles.wire.AnswerQueue.Answer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A request, other than an append or a segment read, that a partition has not answered yet. Translates the answer into
- * a wire reply.
- */
+/** An in-flight request other than an append or a segment read. Translates the partition's reply into a wire reply. */
 class PendingRequest extends Answer implements ReplyTo<SegmentReply> {
     private final WireConnection connection;
     private final long requestId;
@@ -33,10 +30,10 @@ class PendingRequest extends Answer implements ReplyTo<SegmentReply> {
     private boolean notExecuted;
 
     /**
-     * @param segment named in refusals
-     * @param offset repeated in refusals; -1 if the request has none
-     * @param cost in bytes against the connection's bound; the size of the frame counts if that is larger
-     * @param success makes the reply, unless the partition refuses
+     * @param segment the segment name for error replies
+     * @param offset the offset for error replies; -1 if the request has none
+     * @param cost the bytes charged to the connection's budget; raised to the frame size if that is larger
+     * @param success builds the reply unless the partition rejects the request
      */
     PendingRequest(
             WireConnection connection,
@@ -57,7 +54,7 @@ class PendingRequest extends Answer implements ReplyTo<SegmentReply> {
         return cost;
     }
 
-    /** The reply if the segment is not in this process. */
+    /** Returns the reply for a segment that this process does not own. */
     WrongHost wrongHost() {
         return new WrongHost(requestId, segment);
     }
@@ -112,7 +109,7 @@ class PendingRequest extends Answer implements ReplyTo<SegmentReply> {
         connection.send(refusal(refusal, requestId, segment, offset));
     }
 
-    /** Translates a refusal of anything but an append. */
+    /** Translates the rejection of any request other than an append. */
     static Reply refusal(SegmentReply.Refusal refusal, long requestId, String segment, long offset) {
         if (refusal instanceof SegmentReply.NoSuchSegment) {
             return new NoSuchSegment(requestId, segment, offset);
@@ -134,10 +131,10 @@ class PendingRequest extends Answer implements ReplyTo<SegmentReply> {
         } else if (refusal instanceof SegmentReply.BadArgument bad) {
             return new ErrorMessage(requestId, segment, bad.message(), ErrorMessage.ILLEGAL_ARGUMENT);
         } else if (refusal instanceof SegmentReply.Mirrored) {
-            // Clients try again after this, and may succeed once the segment is released.
+            // Clients retry after WrongHost, and can succeed once the segment is released.
             return new WrongHost(
-                    requestId, segment, "", "mirrored: only its mirror can change it until it is released");
+                    requestId, segment, "", "segment is mirrored: only its mirror can modify it until it is released");
         }
-        throw new IllegalStateException("no request but an append is refused with " + refusal);
+        throw new IllegalStateException("unexpected rejection for a non-append request: " + refusal);
     }
 }

@@ -10,14 +10,14 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the bytes that a connection has received and not yet parsed. It never allocates for what a length field announces,
- * only for what has arrived, and holds little more memory than that.
+ * Buffers the bytes that a connection has received but not yet parsed. Memory is allocated only for data that has
+ * arrived, with little overhead, and never based on a length field.
  *
- * <p>Large reads stay in the socket's pooled buffers, so that the data of a large append is not copied before its partition
- * does that. All else is copied to the heap and left to the garbage collector: nobody has to know how long it is in use.
+ * <p>Large reads stay in the socket's pooled buffers, so a large append is not copied until it reaches its partition.
+ * All other data is copied to the heap and garbage collected, so its lifetime need not be tracked.
  */
 final class ReceivedBytes {
-    /** Smaller pieces are copied together, because their overhead would outweigh their data. */
+    /** Buffers below this size are coalesced, because their overhead would outweigh their data. */
     private static final int SMALL = 4 << 10;
 
     private static final int MAX_COLLECTED = 64 << 10;
@@ -33,13 +33,13 @@ final class ReceivedBytes {
     private final Deque<Piece> pieces = new ArrayDeque<>(2);
     private int bytes;
 
-    /** The last piece, if small ones may be copied to its end. */
+    /** The last buffer if small reads can be appended to it, otherwise null. */
     private @Nullable ByteBuf collecting;
 
     /**
-     * Takes ownership of what a socket has read.
+     * Takes ownership of a buffer read from the socket.
      *
-     * @param mayKeep whether there is room to keep its buffer from the pool
+     * @param mayKeep whether there is capacity to retain the pooled buffer
      */
     void add(ByteBuf read, boolean mayKeep) {
         int size = read.readableBytes();
@@ -61,7 +61,7 @@ final class ReceivedBytes {
         }
     }
 
-    /** Budgets count the bytes in use, so a buffer is only kept from the pool for at least half of its capacity. */
+    /** Budgets count only the bytes in use, so a pooled buffer is retained only if it is at least half used. */
     private static boolean isWorthKeeping(ByteBuf buffer, int size) {
         return size >= SMALL && size >= buffer.capacity() / 2;
     }
@@ -76,7 +76,7 @@ final class ReceivedBytes {
         return bytes;
     }
 
-    /** The four bytes at {@code offset} from the front, as a number. */
+    /** Returns the {@code int} at {@code offset} without consuming it. */
     int getInt(int offset) {
         ByteBuf first = first();
         if (first.readableBytes() >= offset + Integer.BYTES) {
@@ -89,12 +89,12 @@ final class ReceivedBytes {
         return value;
     }
 
-    /** The eight bytes at {@code offset} from the front, as a number. */
+    /** Returns the {@code long} at {@code offset} without consuming it. */
     long getLong(int offset) {
         return (long) getInt(offset) << Integer.SIZE | Integer.toUnsignedLong(getInt(offset + Integer.BYTES));
     }
 
-    /** Drops {@code size} bytes from the front. */
+    /** Discards the next {@code size} bytes. */
     void skip(int size) {
         bytes -= size;
         for (int left = size; left > 0; ) {
@@ -106,10 +106,10 @@ final class ReceivedBytes {
     }
 
     /**
-     * Takes {@code size} bytes from the front.
+     * Consumes and returns the next {@code size} bytes.
      *
-     * @param retained gets the pooled buffers that they lie in: the bytes are valid until these are released. Without it they are
-     *     on the heap, and valid for as long as they are reachable
+     * @param retained collects the pooled buffers that back the result, which is valid until they are released. If
+     *     null, the result is on the heap and needs no release
      */
     ByteBuf take(int size, @Nullable RetainedBuffers retained) {
         bytes -= size;
@@ -128,7 +128,7 @@ final class ReceivedBytes {
         return view;
     }
 
-    /** To be called when parsing pauses: a small rest must not keep a large buffer alive. */
+    /** Copies a small remainder so that it does not pin a large buffer. Must be called when parsing pauses. */
     void compact() {
         if (pieces.size() == 1 && collecting == null && (bytes < SMALL || bytes < first().capacity() / 4)) {
             Piece rest = pieces.removeFirst();
@@ -152,7 +152,7 @@ final class ReceivedBytes {
         ByteBuf target = collecting;
         int size = piece.readableBytes();
         if (target == null || target.writableBytes() < size) {
-            // Grows with what has arrived: a slow peer's frame takes few pieces, and none is much larger than needed.
+            // Grow with the data received, so that a slow peer's frame needs few buffers and wastes little space.
             int capacity = Math.max(size, Math.min(MAX_COLLECTED, Math.max(256, bytes)));
             target = Unpooled.buffer(capacity, capacity);
             pieces.addLast(new Piece(target, false));
@@ -170,7 +170,7 @@ final class ReceivedBytes {
             }
             skipped += piece.readableBytes();
         }
-        throw new IndexOutOfBoundsException("byte " + offset + " of " + bytes);
+        throw new IndexOutOfBoundsException("offset " + offset + " is out of bounds for length " + bytes);
     }
 
     private ByteBuf takeFromFirst(int size, @Nullable RetainedBuffers retained) {

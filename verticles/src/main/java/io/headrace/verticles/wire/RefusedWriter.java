@@ -6,9 +6,9 @@ import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 
 /**
- * Refuses to set up a writer, once the segment has said whether it knows him. A client that is told that the check failed gives
- * up at once, and never completes the events that were in flight; so that is only for a writer who has none. Any other hears that
- * the token has expired, tries for a while with new ones, and then fails his events.
+ * Denies a writer setup after checking whether the writer has already appended to the segment. On {@code CHECK_FAILED},
+ * a client gives up immediately and never completes its in-flight events, so that code is used only for new writers.
+ * Existing writers receive {@code EXPIRED}; they retry with new tokens for a while and then fail their events.
  */
 final class RefusedWriter extends PendingRequest {
     private final WireConnection connection;
@@ -24,7 +24,7 @@ final class RefusedWriter extends PendingRequest {
         this.requestId = requestId;
     }
 
-    /** He need not know whether the segment exists. */
+    /** Does not disclose whether the segment exists. */
     @Override
     void sendRefusal(SegmentReply.Refusal refusal) {
         connection.send(new AuthTokenCheckFailed(requestId, AuthTokenCheckFailed.CHECK_FAILED));

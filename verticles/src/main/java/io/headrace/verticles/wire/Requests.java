@@ -38,9 +38,9 @@ import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 
-/** Translates requests about segments, other than appends, into commands for partitions. */
+/** Translates segment requests other than appends into partition commands. */
 final class Requests {
-    /** Length of a read whose request suggests none. */
+    /** Read length for requests that do not suggest one. */
     private static final int DEFAULT_READ_BYTES = 8;
 
     private static final int MAX_READ_BYTES = 2 << 20;
@@ -101,7 +101,7 @@ final class Requests {
     }
 
     private static void refuse(WireConnection connection, AdminRequest request) {
-        throw new WireFormatException(request.getClass().getSimpleName() + " is not served on this port");
+        throw new WireFormatException(request.getClass().getSimpleName() + " is not supported on this port");
     }
 
     private static void read(WireConnection connection, ReadSegment read) {
@@ -119,7 +119,7 @@ final class Requests {
                 new PendingRequest(connection, id, segment, offset, 0, reply -> new SegmentTruncated(id, segment)));
     }
 
-    /** Merges one segment into another. Refusals name the source, even if the target is missing or sealed. */
+    /** Merges one segment into another. Error replies name the source, even if the target is missing or sealed. */
     private static void merge(WireConnection connection, MergeSegments merge) {
         long id = merge.requestId();
         String target = merge.target();
@@ -192,12 +192,15 @@ final class Requests {
     private static List<Long> lengths(SegmentReply reply, int count) {
         List<Long> lengths = ((SegmentReply.Merged) reply).lengths();
         if (lengths.size() != count) {
-            throw new IllegalStateException(count + " merges gave " + lengths.size() + " lengths");
+            throw new IllegalStateException("expected " + count + " merge lengths, got " + lengths.size());
         }
         return lengths;
     }
 
-    /** Whether one partition has all of them, as it does if they differ only in epochs and suffixes. */
+    /**
+     * Returns whether all segments are in the same partition, which is the case if their names differ only in epoch and
+     * suffix.
+     */
     private static boolean areTogether(WireConnection connection, String target, List<String> sources) {
         int owner = connection.partitionOf(target);
         return sources.stream().allMatch(source -> connection.partitionOf(source) == owner);

@@ -5,7 +5,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The pooled buffers that the data of one append lies in. One thread at a time has them. */
+/** The pooled buffers that back the data of one append. Owned by one thread at a time. */
 final class RetainedBuffers {
     private final List<ByteBuf> buffers = new ArrayList<>();
     private int bytes;
@@ -17,7 +17,7 @@ final class RetainedBuffers {
         return buffer.readSlice(size);
     }
 
-    /** Size of all views. */
+    /** Returns the total size of all views. */
     int bytes() {
         return bytes;
     }

@@ -8,26 +8,26 @@ import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetSocket;
 import java.util.function.Consumer;
 
-/** Access to the Netty channel beneath a Vert.x socket. */
+/** Utilities for the Netty channel underlying a Vert.x socket. */
 final class Sockets {
     private Sockets() {}
 
-    /** Has a handler take ownership of the pooled buffers that a socket reads into. */
+    /** Sets a read handler that takes ownership of the socket's pooled buffers. */
     static void onRead(NetSocket socket, Consumer<ByteBuf> handler) {
-        // Not handler(Buffer): Vert.x would copy each of them to the heap.
+        // Avoid handler(Buffer), because Vert.x would copy every buffer to the heap.
         ((NetSocketInternal) socket).messageHandler(read -> handler.accept((ByteBuf) read));
     }
 
     /**
-     * Writes bytes and takes ownership of them. They are released in every case, provided that the socket is open and
-     * that no other write is under way: Vert.x forgets the buffers in its own queue when a connection dies.
+     * Writes a buffer and takes ownership of it. The buffer is guaranteed to be released only if the socket is open and
+     * no other write is in progress, because Vert.x leaks its queued buffers when a connection fails.
      */
     static Future<Void> write(NetSocket socket, ByteBuf bytes) {
-        // Not write(Buffer): a Vert.x buffer never releases what it wraps.
+        // Avoid write(Buffer), because a Vert.x buffer never releases the wrapped ByteBuf.
         return ((NetSocketInternal) socket).writeMessage(bytes);
     }
 
-    /** Bytes of the current write that the operating system has taken so far. */
+    /** Returns the number of bytes of the current write that the operating system has accepted. */
     static long progress(NetSocket socket) {
         ChannelOutboundBuffer writes = ((NetSocketInternal) socket)
                 .channelHandlerContext()
@@ -37,7 +37,7 @@ final class Sockets {
         return writes == null ? 0 : writes.currentProgress();
     }
 
-    /** Closes at once, without waiting until the peer has taken what was written. */
+    /** Closes the socket immediately, without waiting for pending writes. */
     static void abort(NetSocket socket) {
         var unused = ((NetSocketInternal) socket).channelHandlerContext().close();
     }

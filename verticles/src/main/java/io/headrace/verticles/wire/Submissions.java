@@ -12,7 +12,7 @@ import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Batches the commands of one connection, so that a partition gets one task for each socket read. */
+/** Batches the commands of one connection, so that each partition receives one task per socket read. */
 final class Submissions {
     private static final ReplyTo<SegmentReply> NOBODY = ReplyTo.none();
 
@@ -21,7 +21,7 @@ final class Submissions {
 
     private final Partitions<SegmentCommand, SegmentReply> partitions;
 
-    /** Searched linearly: a socket read rarely concerns more than one or two partitions. */
+    /** Searched linearly, because a socket read rarely involves more than two partitions. */
     private final List<Batch> batches = new ArrayList<>(2);
 
     private final BitSet used = new BitSet();
@@ -30,7 +30,7 @@ final class Submissions {
         this.partitions = partitions;
     }
 
-    /** The partition with this index if it is in this process, else null. */
+    /** Returns the partition with the given index if it is local, otherwise null. */
     @Nullable
     HostedPartition<SegmentCommand, SegmentReply> owner(int partition) {
         return partitions.at(partition);
@@ -55,7 +55,9 @@ final class Submissions {
         batches.add(batch);
     }
 
-    /** Indices of the partitions that were used and have left this process since the last call. */
+    /**
+     * Returns the indices of the partitions used by this connection that have left this process since the last call.
+     */
     BitSet takeMoved() {
         BitSet moved = new BitSet();
         for (int partition = used.nextSetBit(0); partition >= 0; partition = used.nextSetBit(partition + 1)) {
@@ -76,7 +78,9 @@ final class Submissions {
         batches.clear();
     }
 
-    /** Submits what was collected, then tells every partition that was used that the connection has ended. */
+    /**
+     * Submits the pending batches, then notifies every partition used by the connection that the connection has closed.
+     */
     void disconnect(long connection) {
         handOver();
         used.stream().forEach(partition -> {

@@ -39,24 +39,23 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Translates requests about tables into commands for partitions. Keys and values count against the
- * connection like the data of appends. A request that only reads counts a fixed number of bytes for each value that it
- * may return.
+ * Translates table requests into partition commands. Keys and values count against the connection's budget like append
+ * data. Read requests are charged a fixed number of bytes for each value that they may return.
  */
 final class TableRequests {
-    /** Memory of a key or an entry beside its data, in bytes. */
+    /** Memory overhead per key or entry, in bytes. */
     private static final int ELEMENT_OVERHEAD = 128;
 
     /**
-     * Bytes that a read counts for each value that it may return, which bounds the number of reads under way. A value
-     * may be four times as large, but most are small.
+     * Bytes charged for each value that a read may return, which bounds the number of in-flight reads. A value can be
+     * four times as large, but most are small.
      */
     private static final int VALUE_COST = 256 << 10;
 
-    /** How many values of the largest size fit into the reply to a read by keys. */
+    /** Number of maximum-size values that fit in the reply to a key lookup. */
     private static final int MAX_VALUES = 16;
 
-    /** How many values of the largest size fit into a page. */
+    /** Number of maximum-size values that fit in a page. */
     private static final int MAX_PAGE_VALUES = 3;
 
     private TableRequests() {}
@@ -174,7 +173,7 @@ final class TableRequests {
         return new TableCommand.ReadPage(withValues, args.continuationToken(), args.fromKey(), args.toKey(), limit);
     }
 
-    /** @param values how many values of the largest size the reply may have at most */
+    /** @param values the number of maximum-size values that the reply can contain */
     private static void read(
             WireConnection connection,
             TableRequest request,
@@ -184,7 +183,7 @@ final class TableRequests {
         submit(connection, request, command, -1, values * VALUE_COST, success);
     }
 
-    /** @param offset repeated in refusals, -1 if there is none */
+    /** @param offset the offset for error replies; -1 if the request has none */
     private static void submit(
             WireConnection connection,
             TableRequest request,
@@ -202,7 +201,7 @@ final class TableRequests {
                 }));
     }
 
-    /** Submits a command on the segment as a whole. A table can still refuse it with a reply of its own. */
+    /** Submits a segment-level command. The reply can still be a table-specific rejection. */
     private static void submit(
             WireConnection connection,
             TableRequest request,
@@ -238,7 +237,7 @@ final class TableRequests {
         } else if (refusal instanceof TableReply.BadArgument bad) {
             return new ErrorMessage(id, segment, bad.message(), ErrorMessage.ILLEGAL_ARGUMENT);
         }
-        throw new IllegalStateException("no table refuses with " + refusal);
+        throw new IllegalStateException("unexpected table rejection: " + refusal);
     }
 
     private static TableRequest.TableKey key(TableEntry entry) {

@@ -5,14 +5,16 @@ import java.time.Duration;
 import java.util.function.IntPredicate;
 
 /**
- * Which partitions are in transit: not in this process, and not known to be in another one. Reads and the set-ups of writers are
- * deferred meanwhile. If they were refused, a controller would send the client back here, and the published one, which makes five attempts in
- * about a second, would then pause for ten. To wait for an answer costs it no attempt.
+ * Identifies partitions in transit, which are neither local nor known to be owned by another process. Reads and writer
+ * setups for these partitions are deferred. If they were rejected, a controller would direct the client back to this
+ * node, and the Pravega client would use up five attempts in about a second and then back off for ten seconds. Waiting
+ * for a reply uses no attempts.
  *
- * @param partitions tests the index of a partition that is not in this process; called on any event loop
- * @param limit after which a request is refused all the same: a node that is cut off never hears of the new owner
+ * @param partitions tests whether the non-local partition with a given index is in transit; called on any event loop
+ * @param limit the time after which a deferred request is rejected, because an isolated node never discovers the new
+ *     owner
  */
 public record Transit(IntPredicate partitions, Duration limit) {
-    /** Of a server whose partitions never move. */
+    /** The policy for a server whose partitions never move. */
     static final Transit NONE = new Transit(partition -> false, Duration.ZERO);
 }

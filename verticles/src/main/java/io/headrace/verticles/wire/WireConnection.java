@@ -27,26 +27,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client connection: parses frames, has their commands executed, and sends replies. Everything runs on the event loop of
- * the socket, except for the methods that say otherwise.
+ * A client connection that parses frames, dispatches their commands and sends replies. Confined to the socket's event
+ * loop unless documented otherwise.
  */
 final class WireConnection {
     private static final Logger LOG = LoggerFactory.getLogger(WireConnection.class);
 
-    /** How long a peer has to take the last replies before it is cut off. */
+    /** Time allowed for the peer to read the final replies before the connection is aborted. */
     private static final long CLOSE_MILLIS = 5_000;
 
-    /** No id of a timer; these begin with 0. */
+    /** Sentinel for an unset timer. Vert.x timer IDs start at 0. */
     private static final long NO_TIMER = -1;
 
-    /** Data below this size is copied between the replies around it: that is cheaper than sending it apart. */
+    /** Data below this size is copied into the reply buffer, which is cheaper than sending a separate buffer. */
     private static final int MIN_SHARED_BYTES = 4096;
 
     private static final String INTERNAL_ERROR = "internal error";
 
     private enum State {
         OPEN,
-        /** Nothing is read any more; the last replies are on their way. */
+        /** Input is ignored, and the final replies are being flushed. */
         ENDING,
         CLOSED
     }
@@ -73,7 +73,7 @@ final class WireConnection {
     private int frameBytes;
     private long closeTimer = NO_TIMER;
 
-    /** @param whenClosed called at the end, on the loop */
+    /** @param whenClosed called on the event loop after the connection closes */
     WireConnection(WireNode node, Context context, NetSocket socket, Consumer<WireConnection> whenClosed) {
         this.node = node;
         this.context = context;
@@ -91,11 +91,11 @@ final class WireConnection {
     void start() {
         node.counters().accepted.increment();
         Sockets.onRead(socket, this::receive);
-        socket.exceptionHandler(cause -> LOG.debug("connection from {}", socket.remoteAddress(), cause));
+        socket.exceptionHandler(cause -> LOG.debug("Error on connection from {}", socket.remoteAddress(), cause));
         socket.closeHandler(nothing -> closed());
     }
 
-    /** Number of this connection, unique in this process. */
+    /** Returns the connection ID, which is unique within this process. */
     long id() {
         return id;
     }
@@ -104,7 +104,7 @@ final class WireConnection {
         return socket.remoteAddress();
     }
 
-    /** Size of the command that is being executed. */
+    /** Returns the size of the command being executed. */
     int frameBytes() {
         return frameBytes;
     }
@@ -117,12 +117,12 @@ final class WireConnection {
         return writers;
     }
 
-    /** Counts what this connection has in flight. */
+    /** Returns the flow control state of this connection. */
     FlowControl flow() {
         return flow;
     }
 
-    // ---- from the peer
+    // ---- Inbound frames
 
     private void receive(ByteBuf bytes) {
         node.counters().bytesReceived.add(bytes.readableBytes());
@@ -134,7 +134,7 @@ final class WireConnection {
         }
     }
 
-    /** Executes the complete frames that have arrived. At a limit it stops parsing and reading. */
+    /** Executes all complete buffered frames. Stops parsing and pauses the socket when a limit is reached. */
     private void parse() {
         if (isParsing || state != State.OPEN) {
             return;
@@ -153,7 +153,7 @@ final class WireConnection {
         }
     }
 
-    /** True if it stopped at a limit, so that more frames may be there. */
+    /** Returns true if parsing stopped at a limit, in which case more frames may be buffered. */
     private boolean parseFrames() {
         String mistake;
         try {
@@ -166,14 +166,14 @@ final class WireConnection {
         } catch (WireFormatException e) {
             mistake = String.valueOf(e.getMessage());
         } catch (RuntimeException e) {
-            LOG.error("connection from {}", socket.remoteAddress(), e);
+            LOG.error("Failed to process a command from {}", socket.remoteAddress(), e);
             mistake = INTERNAL_ERROR;
         }
         fail(mistake);
         return false;
     }
 
-    /** Returns false if the next frame is incomplete or has to wait. */
+    /** Returns false if the next frame is incomplete or must wait. */
     private boolean parseFrame() {
         if (received.readableBytes() < FrameHeader.BYTES) {
             return false;
@@ -190,7 +190,7 @@ final class WireConnection {
             return false;
         }
         if (writers.blockBytes() > 0) {
-            // What ends a block goes with it.
+            // The end of an append block is covered by the block's permit.
             flow.received(FrameHeader.BYTES + length);
         } else if (!flow.isPermitted(type, FrameHeader.BYTES + length)) {
             return false;
@@ -202,7 +202,7 @@ final class WireConnection {
         return true;
     }
 
-    // ---- to the partitions
+    // ---- Command submission
 
     int partitionOf(String segment) {
         return node.partitions().indexOf(segment);
@@ -219,10 +219,11 @@ final class WireConnection {
         }
     }
 
-    /** @throws WireFormatException if too many reads wait already */
+    /** @throws WireFormatException if too many reads are pending */
     void submitRead(ReadSegment read, int maxLength) {
         if (!flow.readSubmitted()) {
-            throw new WireFormatException("more than " + node.options().waitingReads() + " reads wait for data");
+            throw new WireFormatException(
+                    "too many pending reads (limit: " + node.options().waitingReads() + ")");
         }
         int partition = partitionOf(read.segment());
         PendingRead pending = new PendingRead(this, read, guard.token(read));
@@ -244,23 +245,23 @@ final class WireConnection {
         }
     }
 
-    // ---- from the partitions
+    // ---- Partition replies
 
-    /** Queues an answer for delivery to the peer. Called on the event loop of a partition. */
+    /** Queues a reply for delivery to the peer. Called on a partition's event loop. */
     void answered(Answer answer) {
         if (answers.add(answer)) {
             context.runOnContext(deliver);
         }
     }
 
-    /** Whether no more answers are delivered. Thread-safe. */
+    /** Returns whether the connection has stopped delivering replies. Thread-safe. */
     boolean hasEnded() {
         return answers.isClosed();
     }
 
     private void deliverAnswers() {
         answers.deliverAll(e -> {
-            LOG.error("connection from {}", socket.remoteAddress(), e);
+            LOG.error("Failed to deliver a reply to {}", socket.remoteAddress(), e);
             fail(INTERNAL_ERROR);
         });
         writers.acknowledge();
@@ -268,7 +269,7 @@ final class WireConnection {
         flow.answered();
     }
 
-    // ---- to the peer
+    // ---- Outbound replies
 
     void send(WireCommand command) {
         if (state == State.OPEN) {
@@ -312,8 +313,8 @@ final class WireConnection {
     }
 
     /**
-     * Holds an answer back if the peer does not take earlier replies, and returns whether it did. Held answers are not
-     * encoded yet, and still count as unanswered requests.
+     * Defers a reply if the peer has not read the earlier ones, and returns whether it was deferred. Deferred replies
+     * are not yet encoded, and still count as in-flight requests.
      */
     boolean holdBack(Answer answer) {
         if (flow.mayReply(outbox.pendingBytes())) {
@@ -329,13 +330,13 @@ final class WireConnection {
                 held.removeFirst().deliver();
             }
         } catch (RuntimeException e) {
-            LOG.error("connection from {}", socket.remoteAddress(), e);
+            LOG.error("Failed to deliver a deferred reply to {}", socket.remoteAddress(), e);
             fail(INTERNAL_ERROR);
         }
         outbox.flush();
     }
 
-    /** Called some times a second. */
+    /** Runs periodic checks. Called several times per second. */
     void tick(long now) {
         if (state != State.OPEN) {
             return;
@@ -345,8 +346,8 @@ final class WireConnection {
         if (timeout != null) {
             fail(timeout);
         } else if (flow.isTooSlow(outbox.nanosWithoutProgress(now))) {
-            fail("it has taken nothing of its replies for "
-                    + node.options().limits().stalledMillis() + " ms, and there is no room for more");
+            fail("client has not read any replies for "
+                    + node.options().limits().stalledMillis() + " ms while the node is low on buffer memory");
             Sockets.abort(socket);
         } else {
             flow.resumeIfPossible();
@@ -355,7 +356,7 @@ final class WireConnection {
             deferred.resumeDue(now);
             submissions.handOver();
             outbox.flush();
-            // A peer that has replies to take needs no sign of life.
+            // No keep-alive is needed while replies are pending.
             if (outbox.pendingBytes() == 0 && flow.isKeepAliveDue(now)) {
                 send(WireCommand.KeepAlive.INSTANCE);
                 outbox.flush();
@@ -363,26 +364,26 @@ final class WireConnection {
         }
     }
 
-    // ---- the end
+    // ---- Closing
 
-    /** Closes the connection because of a mistake, the peer's or ours, and logs it. */
+    /** Closes the connection after a client or server error, and logs a warning. */
     void fail(String reason) {
         if (state == State.OPEN) {
             node.counters().closedByError.increment();
-            node.log().warn("connection from {} is closed: {}", socket.remoteAddress(), reason);
+            node.log().warn("Closing connection from {}: {}", socket.remoteAddress(), reason);
             finish();
         }
     }
 
-    /** Closes the connection where the protocol requires it, which is not an error. */
+    /** Closes the connection as required by the protocol. This is not counted as an error. */
     void end(String reason) {
         if (state == State.OPEN) {
-            LOG.debug("connection from {} is closed: {}", socket.remoteAddress(), reason);
+            LOG.debug("Closing connection from {}: {}", socket.remoteAddress(), reason);
             finish();
         }
     }
 
-    /** The node ends. */
+    /** Notifies writers of moved partitions and resumes deferred requests before the node shuts down. */
     void leave() {
         if (state == State.OPEN) {
             writers.tellMoved();
@@ -419,7 +420,7 @@ final class WireConnection {
         outbox.close();
         node.counters().closed.increment();
         whenClosed.accept(this);
-        // Makes Vert.x give up what it has read while paused, which it would otherwise leak.
+        // Resume so that Vert.x emits the buffers queued while paused, which would otherwise leak.
         socket.resume();
     }
 

@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts the traffic of all store connections since the node started. Thread-safe. */
+/** Counts traffic on all segment store connections since startup. Thread-safe. */
 public final class WireCounters {
     final LongAdder accepted = new LongAdder();
     final LongAdder closed = new LongAdder();
@@ -22,22 +22,22 @@ public final class WireCounters {
     final LongAdder readBytes = new LongAdder();
     private final Map<Class<?>, LongAdder> refusals = new ConcurrentHashMap<>();
 
-    /** Counts a request that was answered with a failure, which is rare. */
+    /** Records a failure reply. Failures are expected to be rare. */
     void refused(FailureReply reply) {
         refusals.computeIfAbsent(reply.getClass(), type -> new LongAdder()).increment();
     }
 
-    /** Connections accepted. */
+    /** Returns the number of accepted connections. */
     public long accepted() {
         return accepted.sum();
     }
 
-    /** Connections open now. */
+    /** Returns the number of open connections. */
     public long open() {
         return accepted.sum() - closed.sum();
     }
 
-    /** Connections that this side closed because of what the peer had sent, or because a partition was lost. */
+    /** Returns the number of connections that the server closed because of invalid input or a lost partition. */
     public long closedByError() {
         return closedByError.sum();
     }
@@ -50,7 +50,10 @@ public final class WireCounters {
         return bytesSent.sum();
     }
 
-    /** Append blocks handed to partitions; {@link #events} and {@link #appendedBytes} count their contents. */
+    /**
+     * Returns the number of append blocks submitted to partitions. {@link #events} and {@link #appendedBytes} count
+     * their contents.
+     */
     public long appends() {
         return appends.sum();
     }
@@ -63,7 +66,7 @@ public final class WireCounters {
         return appendedBytes.sum();
     }
 
-    /** Reads answered successfully, including those that returned no data. */
+    /** Returns the number of successful reads, including those that returned no data. */
     public long reads() {
         return reads.sum();
     }
@@ -72,14 +75,14 @@ public final class WireCounters {
         return readBytes.sum();
     }
 
-    /** Number of failed requests by the name of the failure reply. */
+    /** Returns the number of failed requests, by failure reply name. */
     public Map<String, Long> refusals() {
         Map<String, Long> sums = new TreeMap<>();
         refusals.forEach((type, count) -> sums.put(type.getSimpleName(), count.sum()));
         return sums;
     }
 
-    /** How often a connection has stopped reading because of a bound. */
+    /** Returns the number of times a connection was paused because it reached a limit. */
     public long pauses() {
         return pauses.sum();
     }

@@ -14,11 +14,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.LoggerFactory;
 
-/** State that all store connections of a process share. Thread-safe. */
+/** State shared by all segment store connections in a process. Thread-safe. */
 public final class WireNode {
     private static final int LOG_LINES_PER_INTERVAL = 20;
 
-    /** From so many bytes in flight on, no more buffers are kept: they are direct memory, and may be half empty. */
+    /**
+     * In-flight size at which pooled buffers are no longer retained, because they use direct memory and may be half
+     * empty.
+     */
     private static final long KEPT_BUFFER_BYTES = 32 << 20;
 
     private static final AtomicInteger NODES = new AtomicInteger();
@@ -41,11 +44,11 @@ public final class WireNode {
     private volatile Transit transit = Transit.NONE;
 
     /**
-     * State for connections that come.
+     * Creates the shared state.
      *
-     * @param requestBytes of unanswered appends and requests over all connections, at which none is read; they go on when
-     *     a quarter of it is free
-     * @param access decides what a token allows
+     * @param requestBytes the limit for in-flight appends and requests across all connections. All connections are
+     *     paused at the limit, and resume when a quarter of it is free
+     * @param access verifies tokens
      */
     public WireNode(
             Partitions<SegmentCommand, SegmentReply> partitions,
@@ -66,9 +69,9 @@ public final class WireNode {
     }
 
     /**
-     * Pauses writing, or resumes it. While it is paused, a connection is served until it sends an append or new table
-     * entries. From there on it is not read from; nothing is refused. Appends to the state of reader groups are served,
-     * because readers wait for them.
+     * Pauses or resumes writes. While writes are paused, a connection is served until it sends an append or a table
+     * entry update, and is then paused; no request is rejected. Appends to reader group state are still served, because
+     * readers depend on them.
      */
     public void holdAppends(boolean hold) {
         holdsAppends = hold;
@@ -78,7 +81,7 @@ public final class WireNode {
         return holdsAppends;
     }
 
-    /** Has writers and readers wait for partitions that move between nodes. */
+    /** Sets the policy for deferring writer setups and reads while partitions move between nodes. */
     public void deferRequests(Transit during) {
         transit = during;
     }
@@ -96,8 +99,8 @@ public final class WireNode {
     }
 
     /**
-     * The port to pass to Vert.x. For a negative number it picks a free port, the same for all servers that pass the
-     * same number.
+     * Returns the port to pass to Vert.x. A negative value selects an ephemeral port that is shared by all servers
+     * using that value.
      */
     int listeningPort() {
         return options.port() == 0 ? -number : options.port();
@@ -111,7 +114,7 @@ public final class WireNode {
         return access;
     }
 
-    /** What principals use of the port. */
+    /** Returns the quota manager for this listener. */
     Shares shares() {
         return shares;
     }
@@ -120,7 +123,7 @@ public final class WireNode {
         return tls;
     }
 
-    /** For appends and requests that are not answered yet. */
+    /** Returns the budget for in-flight appends and requests. */
     ByteBudget requestBytes() {
         return requestBytes;
     }
@@ -129,22 +132,22 @@ public final class WireNode {
         return limit;
     }
 
-    /** For what has been received of commands that are not complete yet. */
+    /** Returns the budget for partially received commands. */
     ByteBudget partialFrames() {
         return partialFrames;
     }
 
-    /** Whether connections may keep what they read in its pooled buffers, or have to copy it to the heap. */
+    /** Returns whether connections may retain pooled read buffers instead of copying them to the heap. */
     boolean mayKeepBuffers() {
         return requestBytes.inFlight() + partialFrames.inFlight() < KEPT_BUFFER_BYTES;
     }
 
-    /** Has room for one connection: the one that may complete its frame although {@link #partialFrames} is full. */
+    /** Returns the single permit that lets a connection complete its frame while {@link #partialFrames} is full. */
     ByteBudget exemption() {
         return exemption;
     }
 
-    /** For replies that peers have not taken yet. Above the low-water mark, a peer that takes nothing has to go. */
+    /** Returns the budget for unsent replies. Above the low-water mark, stalled clients are disconnected. */
     ByteBudget unsent() {
         return unsent;
     }

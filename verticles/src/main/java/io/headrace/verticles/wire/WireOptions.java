@@ -4,19 +4,19 @@ package io.headrace.verticles.wire;
 import io.headrace.verticles.net.ConnectionLimit;
 
 /**
- * Where the store listens and how much its connections may hold.
+ * The address and connection limits of the segment store listener.
  *
- * @param host address to bind
- * @param port 0 for any that is free
- * @param controllerPort named in the log when a client of the controller connects here by mistake; 0 if not known
- * @param connections maximum number; more are refused
- * @param requestBytes a connection with this many bytes of unanswered appends and requests is not read from; reads of
- *     segments do not count
- * @param requests a connection with this many unanswered requests is not read from; reads of segments do not count
- * @param waitingReads a connection with more unanswered reads than this is closed
- * @param unsentBytes a connection whose peer has not taken this many bytes of replies is not read from; the closer to
- *     this bound, the less data a read returns
- * @param limits for incomplete commands and unsent replies, over all connections
+ * @param host the bind address
+ * @param port the port to bind, or 0 for an ephemeral port
+ * @param controllerPort logged as a hint when a controller client connects to this port by mistake; 0 if unknown
+ * @param connections the maximum number of connections; further ones are rejected
+ * @param requestBytes the size of in-flight appends and requests at which a connection is paused, excluding segment
+ *     reads
+ * @param requests the number of in-flight requests at which a connection is paused, excluding segment reads
+ * @param waitingReads the maximum number of pending reads; a connection that exceeds it is closed
+ * @param unsentBytes the size of unsent replies at which a connection is paused; reads return less data as usage
+ *     approaches it
+ * @param limits the limits for incomplete commands and unsent replies across all connections
  */
 public record WireOptions(
         String host,
@@ -29,35 +29,37 @@ public record WireOptions(
         int unsentBytes,
         WireLimits limits) {
 
-    /** Loopback, the protocol's usual ports. */
+    /** The default options, which use the loopback address and the standard Pravega ports. */
     public static final WireOptions DEFAULT = new WireOptions(
             "127.0.0.1", 12345, 9090, ConnectionLimit.DEFAULT, 16 << 20, 1024, 65_536, 8 << 20, WireLimits.DEFAULT);
 
     public WireOptions {
         if (port < 0 || port > 65_535) {
-            throw new IllegalArgumentException("port is " + port + ", must be 0 to 65535");
+            throw new IllegalArgumentException("port must be between 0 and 65535, got " + port);
         }
         if (connections < 1 || requestBytes < 1 || requests < 1 || waitingReads < 1 || unsentBytes < 1) {
-            throw new IllegalArgumentException("the bounds must be positive");
+            throw new IllegalArgumentException("limits must be positive, got connections=" + connections
+                    + ", requestBytes=" + requestBytes + ", requests=" + requests + ", waitingReads=" + waitingReads
+                    + ", unsentBytes=" + unsentBytes);
         }
     }
 
-    /** The same with another address. */
+    /** Returns a copy with the given bind address. */
     public WireOptions listeningOn(String newHost, int newPort) {
         return with(newHost, newPort, controllerPort, connections, limits);
     }
 
-    /** The same beside a controller with another port. */
+    /** Returns a copy with the given controller port. */
     public WireOptions besideController(int newControllerPort) {
         return with(host, port, newControllerPort, connections, limits);
     }
 
-    /** The same with another maximum number of connections. */
+    /** Returns a copy with the given connection limit. */
     public WireOptions accepting(int newConnections) {
         return with(host, port, controllerPort, newConnections, limits);
     }
 
-    /** The same with other limits. */
+    /** Returns a copy with the given limits. */
     public WireOptions within(WireLimits newLimits) {
         return with(host, port, controllerPort, connections, newLimits);
     }

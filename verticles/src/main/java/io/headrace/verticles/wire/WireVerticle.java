@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Listens for clients of the wire protocol. Deployed several times, the instances share the port, and each serves its
- * connections on its own event loop.
+ * Accepts wire protocol connections. Multiple instances share one port, and each serves its connections on its own
+ * event loop.
  */
 public final class WireVerticle extends VerticleBase {
     private static final int BACKLOG = 1024;
@@ -30,7 +30,8 @@ public final class WireVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        // No receive buffer size: the kernel tunes it better, and Vert.x would allocate as much for every read.
+        // Leave the receive buffer size unset: the kernel tunes it better, and Vert.x would allocate that size for
+        // every read.
         NetServer server = vertx.createNetServer(node.tls()
                 .on(new NetServerOptions()
                         .setTcpNoDelay(true)
@@ -44,7 +45,7 @@ public final class WireVerticle extends VerticleBase {
                 .onSuccess(listening -> port = listening.actualPort());
     }
 
-    /** Connections are closed behind this. */
+    /** Prepares the connections for shutdown. Vert.x closes them afterwards. */
     @Override
     public Future<?> stop() {
         connections.forEach(WireConnection::leave);
@@ -69,11 +70,11 @@ public final class WireVerticle extends VerticleBase {
     private void tick() {
         node.shares().refill();
         long now = System.nanoTime();
-        // A copy: a connection that is closed leaves the set.
+        // Iterate over a copy, because closing a connection removes it from the set.
         List.copyOf(connections).forEach(connection -> connection.tick(now));
     }
 
-    /** The port that is listened on, once deployed. */
+    /** Returns the bound port. Available only after deployment. */
     public int port() {
         return port;
     }

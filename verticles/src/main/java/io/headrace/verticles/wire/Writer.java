@@ -19,11 +19,11 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes replies from a partition to one writer; each set-up on a connection has its own instance. A partition answers
- * the appends of a writer in order. Unconditional appends that are answered together share one acknowledgement.
+ * Forwards partition replies to one writer. Each setup on a connection creates a new instance. A partition replies to a
+ * writer's appends in order, and unconditional appends that complete together share one acknowledgement.
  */
 final class Writer {
-    /** Memory of an append beside its data, in bytes: the objects on its way, and its reply. */
+    /** Memory overhead per append, in bytes, for its intermediate objects and its reply. */
     static final int APPEND_OVERHEAD = 512;
 
     private final WireConnection connection;
@@ -33,15 +33,15 @@ final class Writer {
     private final String segment;
     private final int partition;
 
-    /** The newest append that is not acknowledged yet: the next one can share its acknowledgement. */
+    /** The latest unacknowledged append. The next append can share its acknowledgement. */
     private SegmentReply.@Nullable Appended appended;
 
-    /** The event number before the first append of that acknowledgement. */
+    /** The event number preceding the first append in the pending acknowledgement. */
     private long previousEventNumber;
 
     private long requestId;
 
-    /** @param token with which it was set up */
+    /** @param token the token from the setup request */
     Writer(WireConnection connection, SetupAppend setup, int partition, StoreToken token) {
         this.connection = connection;
         this.setup = setup;
@@ -51,22 +51,22 @@ final class Writer {
         this.token = token;
     }
 
-    /** Whether its token is still enough. */
+    /** Returns whether the writer's token still authorizes appends. */
     boolean isAllowed(long nowMillis) {
         return token.check(segment, Level.READ_UPDATE, nowMillis) == Verdict.ALLOWED;
     }
 
-    /** Ends the connection because the token of the writer is not enough any more; the client asks for another one. */
+    /** Closes the connection because the writer's token is no longer valid. The client then requests a new token. */
     void expire() {
         connection.send(new AuthTokenCheckFailed(setup.requestId(), AuthTokenCheckFailed.EXPIRED));
-        connection.end("the token of writer " + id + " for " + segment + " does not count any more");
+        connection.end("token of writer " + id + " for segment " + segment + " is no longer valid");
     }
 
     SetupAppend setup() {
         return setup;
     }
 
-    /** Index of the partition that has the segment. */
+    /** Returns the index of the partition that owns the segment. */
     int partition() {
         return partition;
     }
@@ -75,12 +75,12 @@ final class Writer {
         return segment;
     }
 
-    /** What gets the reply to an append that is handed over, and then releases its buffers. */
+    /** Creates the handler that receives the reply to an append and then releases its buffers. */
     Sent sent(AppendStream.Append append, RetainedBuffers buffers) {
         return new Sent(append, buffers);
     }
 
-    /** Sends the acknowledgement that was held back to cover more appends. */
+    /** Sends the pending cumulative acknowledgement, if any. */
     void acknowledge() {
         SegmentReply.Appended last = appended;
         if (last != null) {
@@ -89,9 +89,12 @@ final class Writer {
         }
     }
 
-    /** Ends the connection because the partition does not know the writer; the client sets it up again on another one. */
+    /**
+     * Closes the connection because the writer is not registered with the partition. The client repeats the setup on a
+     * new connection.
+     */
     void endConnection() {
-        connection.end("writer " + id + " has to be set up again for " + segment);
+        connection.end("writer " + id + " must be set up again for segment " + segment);
     }
 
     private void answer(Sent append, @Nullable SegmentReply reply, String lost) {
@@ -125,11 +128,11 @@ final class Writer {
         } else if (reply == null) {
             connection.fail(lost);
         } else {
-            connection.fail("an append to " + segment + " was refused: " + reply);
+            connection.fail("append to segment " + segment + " was rejected: " + reply);
         }
     }
 
-    /** An append in flight. Its partition may read its data until it has answered, even if the connection ends before. */
+    /** An in-flight append. The partition may read the data until it replies, even if the connection closes first. */
     final class Sent extends Answer implements ReplyTo<SegmentReply> {
         private final long requestId;
         private final long eventNumber;
@@ -144,12 +147,12 @@ final class Writer {
             this.requestId = append.requestId();
             this.eventNumber = append.eventNumber();
             this.conditional = append.expectedOffset() != AppendStream.UNCONDITIONAL;
-            // The buffers also have the padding of a block.
+            // The buffers also include the block padding.
             this.cost = Math.max(append.data().readableBytes(), buffers.bytes()) + APPEND_OVERHEAD;
             this.buffers = buffers;
         }
 
-        /** The memory that it holds, in bytes. */
+        /** Returns the memory held by this append, in bytes. */
         int cost() {
             return cost;
         }

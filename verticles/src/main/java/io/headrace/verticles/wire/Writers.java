@@ -26,7 +26,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The writers of one connection: sets them up, and hands their appends to partitions. Confined to its event loop. */
+/**
+ * Sets up the writers on one connection and submits their appends to partitions. Confined to the connection's event
+ * loop.
+ */
 final class Writers {
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -38,15 +41,15 @@ final class Writers {
     private final Map<UUID, Writer> writers = new HashMap<>(4);
     private final List<Writer> acknowledging = new ArrayList<>(2);
 
-    /** Writers whose segments are mirrored, and so take them only when they are released. */
+    /** Writers waiting for a mirrored segment to be released. */
     private final Set<Writer> waiting = new LinkedHashSet<>(0);
 
-    /** When they were last tried, by the nano clock. */
+    /** The {@link System#nanoTime} of the last setup retry. */
     private long tried;
 
     private int blockBytes;
 
-    /** Those of the append that is being put together. */
+    /** The buffers of the append being assembled. */
     private RetainedBuffers buffers = new RetainedBuffers();
 
     Writers(WireConnection connection, WireNode node, Submissions submissions, DeferredRequests deferred) {
@@ -60,12 +63,15 @@ final class Writers {
         return writers.values();
     }
 
-    /** Bytes of a block whose end has not come yet. */
+    /** Returns the size of the current incomplete append block. */
     int blockBytes() {
         return blockBytes;
     }
 
-    /** What retains the buffers of the next command, which has this code; null unless that is a part of an append. */
+    /**
+     * Returns the buffer holder for a command with the given type code, or null if the command is not part of an
+     * append.
+     */
     @Nullable
     RetainedBuffers buffersOf(int type) {
         return isOfAppend(WireDecoder.typeOf(type)) ? buffers : null;
@@ -82,7 +88,7 @@ final class Writers {
                 setup,
                 connection.partitionOf(setup.segment()),
                 connection.guard().token(setup));
-        deferred.resume(setup.writerId()); // an earlier one
+        deferred.resume(setup.writerId()); // submits any earlier setup for this writer
         writers.put(setup.writerId(), writer);
         if (deferred.isInTransit(writer.partition())) {
             deferred.add(setup.writerId(), writer.partition(), connection.frameBytes(), () -> bind(writer, setup));
@@ -111,21 +117,21 @@ final class Writers {
     }
 
     /**
-     * Leaves a writer without an answer until its segment is released: a client waits for that as long as the connection lives,
-     * while it gives up after some refusals.
+     * Withholds the setup reply until the segment is released. A client waits for the reply as long as the connection
+     * is open, but gives up after a few rejections.
      */
     private void await(Writer writer) {
         if (waiting.add(writer)) {
             node.log()
                     .warn(
-                            "connection from {}: a writer waits, since {} is mirrored; it goes on when the stream is released"
-                                    + " by \"headrace mirror release\"",
+                            "Writer from {} is blocked because segment {} is mirrored; run \"headrace"
+                                    + " mirror release\" to release the stream",
                             connection.peer(),
                             writer.segment());
         }
     }
 
-    /** Tries the waiting writers again once a second. To be called more often. */
+    /** Retries the setup of waiting writers at most once per second. Should be called more often than that. */
     void retry(long now) {
         if (waiting.isEmpty() || now - tried < RETRY_NANOS) {
             return;
@@ -136,9 +142,9 @@ final class Writers {
     }
 
     /**
-     * Tells the writers whose partitions have moved to another process since the last call. The published client keeps the address
-     * of a segment until it hears this. If it only lost its connection, it would go on asking here, with pauses of up to 20
-     * seconds.
+     * Sends {@code WrongHost} to writers whose partitions have moved since the last call. The Pravega client caches a
+     * segment's address until it receives this reply. After a plain disconnect, it would keep retrying this node with a
+     * backoff of up to 20 seconds.
      */
     void tellMoved() {
         BitSet moved = submissions.takeMoved();
@@ -157,7 +163,7 @@ final class Writers {
         blockBytes = block.data().readableBytes();
     }
 
-    /** Takes the next command of a writer, and submits the append that it completes, if any. */
+    /** Processes the next writer command, and submits the append if it is now complete. */
     void accept(AppendCommand command) {
         AppendStream.Append whole = stream.accept(command);
         blockBytes = 0;
@@ -169,9 +175,9 @@ final class Writers {
     private void submit(AppendStream.Append append) {
         Writer writer = writers.get(append.writerId());
         if (writer == null) {
-            throw new IllegalStateException("writer " + append.writerId() + " is not known");
+            throw new IllegalStateException("unknown writer " + append.writerId());
         }
-        // If it were set up behind this append, its next one would be taken, and this one be missing.
+        // If a deferred setup ran after this append, the next append would be accepted and this one would be missing.
         deferred.resume(append.writerId());
         HostedPartition<SegmentCommand, SegmentReply> owner = submissions.owner(writer.partition());
         if (owner == null) {
@@ -180,7 +186,7 @@ final class Writers {
             return;
         }
         if (owner.state() == HostedPartition.State.OPENING) {
-            // The partition forgot its writers when it was lost. Appends would only fill the queue of waiting commands.
+            // Writer registrations were lost with the partition, so appends would only fill its command queue.
             writer.endConnection();
             return;
         }
@@ -205,11 +211,11 @@ final class Writers {
     }
 
     /**
-     * Whether the next command appends events or stores entries of a table. Its first bytes tell, so that it need not be
-     * received as a whole. Appends to the state of a reader group do not count, because readers wait for them.
+     * Returns whether the next command appends events or updates table entries. Only the first bytes are inspected, so
+     * the command need not be complete. Appends to reader group state are excluded, because readers depend on them.
      *
-     * @param type code of the command
-     * @param received begins with the command
+     * @param type the command type code
+     * @param received the receive buffer, positioned at the start of the command
      */
     boolean isWrite(int type, ReceivedBytes received) {
         Class<? extends WireCommand> command = WireDecoder.typeOf(type);
@@ -219,13 +225,13 @@ final class Writers {
         if (received.readableBytes() < FrameHeader.BYTES + 2 * Long.BYTES) {
             return false;
         }
-        // All appends begin with the id of their writer.
+        // Every append command starts with the writer ID.
         UUID id = new UUID(received.getLong(FrameHeader.BYTES), received.getLong(FrameHeader.BYTES + Long.BYTES));
         Writer writer = writers.get(id);
         return writer != null && !SegmentName.isOfReaderGroup(writer.segment());
     }
 
-    /** Has {@link Writer#acknowledge} called when the answers in the queue have been delivered. */
+    /** Schedules a call to {@link Writer#acknowledge} after the queued replies have been delivered. */
     void acknowledgeLater(Writer writer) {
         acknowledging.add(writer);
     }

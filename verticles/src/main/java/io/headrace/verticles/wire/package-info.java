@@ -1,36 +1,35 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The store face: TCP connections that speak the wire protocol. Each connection is parsed, answered and slowed down on
- * the event loop of its socket; it hands commands to partitions in batches and receives their replies through one
- * queue. Nothing here may block, trust a length that a peer has sent, or release the buffers of an append before its partition
- * has answered ({@code ReceivedBytes}, {@code Writer.Sent}).
+ * The segment store listener: serves the wire protocol over TCP. Each connection parses requests, sends replies and
+ * applies back-pressure on its socket's event loop. It submits commands to partitions in batches and receives their
+ * replies through one queue. Code in this package must not block, trust a length sent by a peer, or release an append's
+ * buffers before the partition has replied ({@code ReceivedBytes}, {@code Writer}).
  *
- * <p>{@code WireConnection} parses frames and sends replies, {@code Commands} says what is done with each type of command,
- * {@code Guard} checks tokens, and {@code FlowControl} decides when the socket is read. Everything that a peer makes the
- * node hold is counted in bytes, for the connection and for the node, and a peer is slowed down rather than dropped:
+ * <p>{@code WireConnection} parses frames and sends replies, {@code Commands} dispatches commands by type,
+ * {@code Guard} checks tokens, and {@code FlowControl} pauses and resumes the socket. All memory held on behalf of a
+ * peer is counted per connection and per node, and peers are throttled rather than disconnected:
  *
  * <ul>
- *   <li><b>Requests</b> other than reads are in flight from when they are handed to a partition until they are answered. At
- *       the limit, sockets are not read. {@code DeferredRequests} count as well, also if they are reads.
- *   <li><b>Partial frames</b> have a limit for the node. Beyond it, connections with a part of a frame are read one at a
- *       time, and a peer that does not complete its frame loses its connection. A malformed frame ends its connection with
- *       a logged reason and touches nothing else.
- *   <li><b>Replies</b> wait unencoded while the peer does not take the previous ones. The more bytes are unsent, the less a
- *       read gets. While the node has many, a peer that takes nothing loses its connection.
- *   <li><b>Waiting reads</b> are limited in number for each connection. Closed readers leave theirs behind, so when there
- *       are too many, the oldest gets an empty reply.
- *   <li><b>Connections</b> are limited for each port, and more are refused.
+ *   <li><b>Requests</b> other than reads are in flight from submission until the partition replies. Sockets are paused
+ *       at the limit. Deferred requests ({@code DeferredRequests}) also count, including reads.
+ *   <li><b>Partial frames</b> have a node-wide limit. Above it, connections with a partial frame are read one at a
+ *       time, and a peer that does not complete its frame is disconnected. A malformed frame is logged and closes only
+ *       its own connection.
+ *   <li><b>Replies</b> are queued unencoded until the peer has read the previous ones. Reads return less data as the
+ *       unsent backlog grows. Stalled peers are disconnected while the node-wide backlog is high.
+ *   <li><b>Pending reads</b> are limited by count per connection. Closed readers do not cancel their reads, so the
+ *       oldest read receives an empty reply when there are too many.
+ *   <li><b>Connections</b> are limited per listener; further ones are rejected.
  * </ul>
  *
- * <p>A writer of a mirrored segment gets no answer to its set-up until the segment is released; {@code Writers} tries again
- * for it. The published client waits for that answer as long as the connection lives. If it were refused, it would give up after
- * ten attempts, and fail the events that it has accepted. For some seconds set-ups and reads also wait for a partition in {@link
- * io.headrace.verticles.wire.Transit}.
+ * <p>A writer setup for a mirrored segment receives no reply until the segment is released; {@code Writers} retries the
+ * setup internally. The Pravega client waits for the reply as long as the connection is open. If the setup were
+ * rejected, the client would give up after ten attempts and fail the events that it has accepted. Setups and reads also
+ * wait a few seconds for a partition that is in transit ({@link io.headrace.verticles.wire.Transit}).
  *
- * <p>When the disk of a single server is nearly full, appends and new entries of tables wait, and a connection is read
- * up to such a command. Reads are served, and so are writes to the states of reader groups, without which readers would
- * stop.
+ * <p>When the disk of a single server is nearly full, a connection is paused at its first append or table entry update.
+ * Reads are still served, as are writes to reader group state, without which readers would stall.
  */
 @NullMarked
 package io.headrace.verticles.wire;

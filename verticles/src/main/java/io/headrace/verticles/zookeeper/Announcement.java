@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What this node says of itself in one session. Confined to the registry's thread. */
+/** Publishes this node's registration and reports within one session. Confined to the registry thread. */
 final class Announcement {
     private static final Logger LOG = LoggerFactory.getLogger(Announcement.class);
 
@@ -23,7 +23,7 @@ final class Announcement {
     private final ZooKeeper client;
     private final ViewReader view;
 
-    /** ZooKeeper has the latest announcement. */
+    /** Whether the latest registration has been written to ZooKeeper. */
     private boolean announced;
 
     Announcement(ZooKeeperRegistry registry, RegistrySession session, ZooKeeper client, ViewReader view) {
@@ -34,8 +34,8 @@ final class Announcement {
     }
 
     /**
-     * Announces this node if that has not been done in this session. It is not repeated after a loss of connection: an
-     * operator may have changed the announcement meanwhile.
+     * Registers this node unless it is already registered in this session. The registration is not rewritten after a
+     * reconnect, because an operator may have changed it.
      */
     void announceOnce() {
         if (!announced) {
@@ -43,7 +43,7 @@ final class Announcement {
         }
     }
 
-    /** Writes what the registry knows of this node, once there is a view. */
+    /** Writes this node's current registration. Does nothing until the view is loaded. */
     void announce() {
         NodeInfo me = registry.me();
         if (me == null || !view.isLoaded() || session.isOver()) {
@@ -63,15 +63,15 @@ final class Announcement {
                     } else if (code == Code.NODEEXISTS) {
                         update(path, data);
                     } else {
-                        session.giveUpUnlessDisconnected("creating " + path, code);
+                        session.giveUpUnlessDisconnected("create " + path, code);
                     }
                 }),
                 null);
     }
 
     /**
-     * Updates an existing announcement of this session. One of a former run, or of another node with this id, must go
-     * first: then announcing is tried again later.
+     * Updates the existing registration if this session owns it. If it belongs to a previous run or to another node
+     * with the same ID, retries until it is removed.
      */
     private void update(String path, byte[] data) {
         view.read(
@@ -87,7 +87,7 @@ final class Announcement {
                     if (code == Code.NONODE) {
                         registry.later(ZooKeeperRegistry.RETRY_MILLIS, this::announce);
                     } else {
-                        session.giveUpUnlessDisconnected("reading " + path, code);
+                        session.giveUpUnlessDisconnected("read " + path, code);
                     }
                 });
     }
@@ -101,13 +101,16 @@ final class Announcement {
                     if (Code.get(rc) == Code.OK) {
                         announced();
                     } else {
-                        session.giveUpUnlessDisconnected("changing " + path, Code.get(rc));
+                        session.giveUpUnlessDisconnected("update " + path, Code.get(rc));
                     }
                 }),
                 null);
     }
 
-    /** Publishes which partitions this node refuses. A failure is ignored, because the caller repeats this. */
+    /**
+     * Publishes the partitions that this node rejects. Failures are ignored, because the caller repeats the call
+     * periodically.
+     */
     void refuse(Set<String> partitions) {
         NodeInfo me = registry.me();
         if (me != null && !session.isOver() && !me.refused().equals(partitions)) {
@@ -115,10 +118,7 @@ final class Announcement {
         }
     }
 
-    /**
-     * Writes only if the node has not changed since it was read: an operator may be changing its weight at the same
-     * time.
-     */
+    /** Writes only if the znode version is unchanged, because an operator may be changing the weight concurrently. */
     private void refuse(Set<String> partitions, Stat read) {
         NodeInfo me = registry.me();
         if (me != null && session.isOurs(read)) {
@@ -133,9 +133,9 @@ final class Announcement {
     }
 
     /**
-     * Publishes what this node has noticed. A failure is ignored, because the next report will do.
+     * Publishes a node report. Failures are ignored, because the next report supersedes this one.
      *
-     * @param written gets the time of the write by ZooKeeper's clock
+     * @param written receives the write time according to ZooKeeper's clock
      */
     void report(NodeReport report, LongConsumer written) {
         NodeInfo me = registry.me();
@@ -171,7 +171,7 @@ final class Announcement {
         if (code == Code.OK && stat != null) {
             written.accept(stat.getMtime());
         } else {
-            LOG.debug("reporting: ZooKeeper says {}", code);
+            LOG.debug("Failed to write the node report to ZooKeeper: {}", code);
         }
     }
 }

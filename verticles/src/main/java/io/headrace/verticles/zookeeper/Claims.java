@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Claims partitions for this node in one session, and releases them. What becomes of a request is unknown if the
- * connection is lost before the answer; then ZooKeeper is asked. Confined to the registry's thread.
+ * Claims and releases partitions for this node within one session. If the connection is lost before a response arrives,
+ * the outcome is determined by reading from ZooKeeper. Confined to the registry thread.
  */
 final class Claims {
     private static final Logger LOG = LoggerFactory.getLogger(Claims.class);
@@ -32,7 +32,7 @@ final class Claims {
         this.view = view;
     }
 
-    /** Takes a partition if no node has it. */
+    /** Claims a partition if it has no owner. */
     void claim(String partition, Claimed claimed) {
         NodeInfo me = registry.me();
         if (me == null || session.isOver()) {
@@ -57,7 +57,7 @@ final class Claims {
                 null);
     }
 
-    /** Reads who has the partition, so that the view shows the other owner before the claim is refused. */
+    /** Reads the current owner, so that the view is up to date before the claim fails. */
     private void resolve(String partition, Claimed claimed) {
         view.read(
                 Paths.owner(partition),
@@ -65,7 +65,7 @@ final class Claims {
                 code -> again(code, () -> claim(partition, claimed), () -> claimed.done(false)));
     }
 
-    /** Gives back a partition of this node. */
+    /** Releases a partition owned by this node. */
     void release(String partition, Runnable released) {
         if (session.isOver()) {
             released.run();
@@ -88,8 +88,8 @@ final class Claims {
     }
 
     /**
-     * Repeats a release whose outcome is unknown. It may have taken effect, and another node may have the partition
-     * since.
+     * Retries a release whose outcome is unknown. The first attempt may have succeeded, and another node may now own
+     * the partition.
      */
     private void releaseIfOurs(String partition, Runnable released) {
         Consumer<Stat> found = stat -> {
@@ -122,7 +122,7 @@ final class Claims {
         if (session.isOver() || code == Code.SESSIONEXPIRED) {
             giveUp.run();
         } else {
-            LOG.debug("ZooKeeper says {}: trying again", code);
+            LOG.debug("Retrying after ZooKeeper error {}", code);
             registry.later(code == Code.NONODE ? 1 : ZooKeeperRegistry.RETRY_MILLIS, retry);
         }
     }

@@ -30,18 +30,18 @@ import org.apache.zookeeper.client.ZKClientConfig;
 import org.apache.zookeeper.data.Stat;
 
 /**
- * Reads and changes what ZooKeeper holds about a cluster, for the command line and for nodes that start. All calls
- * block until ZooKeeper answers, and throw {@link ClusterException} if it does not.
+ * Reads and updates cluster state in ZooKeeper, for the CLI and for node startup. All methods block until ZooKeeper
+ * responds, and throw {@link ClusterException} if it does not.
  */
 public final class ClusterAdmin implements AutoCloseable {
     private static final byte[] NOTHING = {};
 
-    /** Where running bookies are registered. */
+    /** The parent znode of running bookies. */
     private static final String BOOKIES = "/ledgers/available";
 
     private static final String READ_ONLY = "readonly";
 
-    /** Where all bookies are listed, running or not, until somebody removes them. */
+    /** The parent znode of all bookies, running or not. Entries remain until they are explicitly removed. */
     private static final String KNOWN_BOOKIES = "/ledgers/cookies";
 
     private final String servers;
@@ -53,10 +53,10 @@ public final class ClusterAdmin implements AutoCloseable {
     }
 
     /**
-     * Connects.
+     * Connects to ZooKeeper.
      *
-     * @param servers as {@code host:port,host:port}
-     * @param millis how long to wait for one of them
+     * @param servers the connect string, as {@code host:port,host:port}
+     * @param millis the connect timeout
      */
     public static ClusterAdmin connect(String servers, int millis) throws InterruptedException {
         CountDownLatch connected = new CountDownLatch(1);
@@ -74,49 +74,50 @@ public final class ClusterAdmin implements AutoCloseable {
         if (!connected.await(millis, TimeUnit.MILLISECONDS)) {
             admin.close();
             throw new ClusterException(
-                    "no ZooKeeper answers at " + servers + " within " + millis
-                            + " ms: is it running, and is that its address? " + aboutCertificates(),
+                    "no response from ZooKeeper at " + servers + " within " + millis
+                            + " ms: check that it is running and that the address is correct; " + aboutCertificates(),
                     null);
         }
         return admin;
     }
 
-    /** A server that encrypts does not tell others why it hangs up, nor the other way round. */
+    /** Returns a troubleshooting hint, because a TLS mismatch closes the connection without an error message. */
     private static String aboutCertificates() {
         return Boolean.getBoolean(ZKClientConfig.SECURE_CLIENT)
-                ? "Has it a certificate for that address, of the same authority as this process?"
-                : "If the cluster has access control, this process needs a certificate, too";
+                ? "its certificate must be valid for that address and issued by the same CA as the"
+                        + " certificate of this process"
+                : "if the cluster uses access control, this process also needs a certificate";
     }
 
-    /** What has been decided for the cluster; empty if no node has started yet. */
+    /** Returns the cluster metadata, or empty if no node has started yet. */
     public Optional<ClusterFacts> facts() throws InterruptedException {
         return data(Paths.FACTS).map(text -> {
             try {
                 return ClusterFacts.fromJson(new JsonObject(text));
             } catch (IllegalArgumentException | DecodeException e) {
-                throw new ClusterException(Paths.FACTS + " in ZooKeeper cannot be read: " + e.getMessage(), e);
+                throw new ClusterException("cannot parse " + Paths.FACTS + " in ZooKeeper: " + e.getMessage(), e);
             }
         });
     }
 
-    /** Returns what has been decided for the cluster; if nothing has, decides on {@code proposed}. */
+    /** Returns the cluster metadata, initializing it to {@code proposed} if it does not exist. */
     public ClusterFacts factsOr(ClusterFacts proposed) throws InterruptedException {
         create(Paths.ROOT, NOTHING);
         create(Paths.FACTS, proposed.toJson().toBuffer().getBytes());
         return facts().orElseThrow();
     }
 
-    /** Replaces the facts, which a node may have created when it found an empty ZooKeeper. Only for a rebuild. */
+    /** Replaces the cluster metadata, which a node may have created on an empty ZooKeeper. Used only for a rebuild. */
     public void replaceFacts(ClusterFacts facts) throws InterruptedException {
         factsOr(facts);
         set(Paths.FACTS, facts.toJson().toBuffer().getBytes());
     }
 
     /**
-     * Makes sure that a node has the same long-term storage as the first one.
+     * Verifies that this node uses the same long-term storage as the first node.
      *
-     * @param identity of the storage that it has
-     * @throws ClusterException if it is another one
+     * @param identity the identity of this node's storage
+     * @throws ClusterException if the storage differs
      */
     public void verifyStorage(String identity) throws InterruptedException {
         create(Paths.ROOT, NOTHING);
@@ -124,14 +125,15 @@ public final class ClusterAdmin implements AutoCloseable {
         String shared = data(Paths.STORAGE).orElseThrow();
         if (!shared.equals(identity)) {
             throw new ClusterException(
-                    "this node has another long-term storage than its cluster: here it is " + identity + ", and "
-                            + Paths.STORAGE + " in ZooKeeper says " + shared
-                            + ": mount the directory that all nodes share, or give the address that the others have",
+                    "long-term storage mismatch: this node uses " + identity + ", but the cluster uses " + shared + " ("
+                            + Paths.STORAGE
+                            + " in ZooKeeper); mount the shared directory, or configure the same storage address"
+                            + " as the other nodes",
                     null);
         }
     }
 
-    /** The live nodes, and the owner of each partition. */
+    /** Returns the live nodes and partition owners. */
     public ClusterView view() throws InterruptedException {
         Map<String, NodeInfo> nodes = new TreeMap<>();
         for (String text : children(Paths.NODES).values()) {
@@ -142,15 +144,15 @@ public final class ClusterAdmin implements AutoCloseable {
     }
 
     /**
-     * What a node has noticed.
+     * The status reported by a node.
      *
-     * @param aheadMillis how far its clock is ahead of ZooKeeper's; negative if it is behind
-     * @param writtenMillis when the report was written, by ZooKeeper's clock
+     * @param aheadMillis the offset of the node's clock from ZooKeeper's; negative if the node is behind
+     * @param writtenMillis the time of the report according to ZooKeeper's clock
      */
     public record Noticed(
             long aheadMillis, Map<String, String> unreachable, List<ReportedProblem> problems, long writtenMillis) {}
 
-    /** What the live nodes have noticed, by their ids. */
+    /** Returns the reports of the live nodes, by node ID. */
     public Map<String, Noticed> reports() throws InterruptedException {
         Map<String, Noticed> noticed = new TreeMap<>();
         try {
@@ -169,7 +171,7 @@ public final class ClusterAdmin implements AutoCloseable {
                 }
             }
         } catch (IllegalArgumentException | DecodeException e) {
-            throw new ClusterException(Paths.REPORTS + " in ZooKeeper cannot be read: " + e.getMessage(), e);
+            throw new ClusterException("cannot parse " + Paths.REPORTS + " in ZooKeeper: " + e.getMessage(), e);
         }
         return noticed;
     }
@@ -177,12 +179,12 @@ public final class ClusterAdmin implements AutoCloseable {
     /**
      * A running bookie.
      *
-     * @param address the one that it publishes; empty if it publishes none
-     * @param isReadOnly whether it takes no data, for lack of room perhaps
+     * @param address the advertised address, if any
+     * @param isReadOnly whether the bookie rejects writes, for example because its disk is full
      */
     public record Bookie(String name, Optional<Endpoint> address, boolean isReadOnly) {}
 
-    /** The running bookies. */
+    /** Returns the running bookies. */
     public List<Bookie> bookies() throws InterruptedException {
         List<Bookie> bookies = new ArrayList<>();
         addBookies(BOOKIES, false, bookies);
@@ -190,7 +192,7 @@ public final class ClusterAdmin implements AutoCloseable {
         return bookies;
     }
 
-    /** Names of listed bookies that are not running. */
+    /** Returns the names of registered bookies that are not running. */
     public List<String> missingBookies() throws InterruptedException {
         Set<String> missing = new TreeSet<>(children(KNOWN_BOOKIES).keySet());
         bookies().forEach(bookie -> missing.remove(bookie.name()));
@@ -206,7 +208,7 @@ public final class ClusterAdmin implements AutoCloseable {
         }
     }
 
-    /** Returns the published address. A bookie without a name of its own is named by its address. */
+    /** Returns the advertised address. A bookie without an explicit ID uses its address as its name. */
     private static Optional<Endpoint> addressOf(String name, byte[] data) {
         try {
             BookieServiceInfoFormat info = new BookieServiceInfoFormat();
@@ -217,15 +219,15 @@ public final class ClusterAdmin implements AutoCloseable {
                     .findFirst();
             return said.isPresent() || !name.contains(":") ? said : Optional.of(Endpoint.parse(name));
         } catch (RuntimeException e) {
-            return Optional.empty(); // of a version that is not known here
+            return Optional.empty(); // unknown format version
         }
     }
 
     /**
-     * Changes the weight of a node until its next restart.
+     * Sets the weight of a node until its next restart.
      *
-     * @param weight 0 to move all its partitions to other nodes
-     * @return false if there is no such node
+     * @param weight the new weight; 0 moves all partitions to other nodes
+     * @return false if the node does not exist
      */
     public boolean weigh(String id, int weight) throws InterruptedException {
         Optional<String> found = data(Paths.node(id));
@@ -244,7 +246,10 @@ public final class ClusterAdmin implements AutoCloseable {
         return texts;
     }
 
-    /** Names of the children of a ZooKeeper node; none if it does not exist. Each may be gone when it is read. */
+    /**
+     * Returns the child names of a znode, or an empty list if it does not exist. Children may be deleted before they
+     * are read.
+     */
     private List<String> names(String parent) throws InterruptedException {
         try {
             return client.getChildren(parent, false).stream().sorted().toList();
@@ -263,7 +268,7 @@ public final class ClusterAdmin implements AutoCloseable {
         return bytes(path, stat).map(bytes -> new String(bytes, StandardCharsets.UTF_8));
     }
 
-    /** @param stat filled in if the ZooKeeper node exists */
+    /** @param stat populated if the znode exists */
     private Optional<byte[]> bytes(String path, Stat stat) throws InterruptedException {
         try {
             return Optional.of(client.getData(path, false, stat));
@@ -278,7 +283,7 @@ public final class ClusterAdmin implements AutoCloseable {
         try {
             client.create(path, data, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         } catch (KeeperException.NodeExistsException e) {
-            return; // as it should be
+            return; // already created
         } catch (KeeperException e) {
             throw failed(path, e);
         }
@@ -297,7 +302,8 @@ public final class ClusterAdmin implements AutoCloseable {
 
     private ClusterException failed(String path, KeeperException cause) {
         return new ClusterException(
-                "ZooKeeper at " + servers + " says " + cause.code() + " about " + path + ": try again", cause);
+                "ZooKeeper at " + servers + " returned " + cause.code() + " for " + path + "; retry the operation",
+                cause);
     }
 
     @Override

@@ -3,7 +3,7 @@ package io.headrace.verticles.zookeeper;
 
 import org.jspecify.annotations.Nullable;
 
-/** A cluster cannot be asked or changed. The message says what to do, in one line. */
+/** Thrown when cluster state cannot be read or updated. The message is a single line that includes the remedy. */
 public final class ClusterException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

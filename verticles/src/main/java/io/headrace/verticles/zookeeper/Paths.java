@@ -1,23 +1,23 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.zookeeper;
 
-/** Paths in ZooKeeper of everything that a cluster keeps there. */
+/** The ZooKeeper paths used by a cluster. */
 final class Paths {
     static final String ROOT = "/headrace";
 
-    /** What the first node has decided for good. */
+    /** The immutable cluster metadata, written by the first node. */
     static final String FACTS = ROOT + "/cluster";
 
     /** Identity of the long-term storage that all nodes share. */
     static final String STORAGE = ROOT + "/storage";
 
-    /** Has an ephemeral child for each live node of the cluster. */
+    /** Has one ephemeral child per live node. */
     static final String NODES = ROOT + "/nodes";
 
-    /** Has an ephemeral child for each partition that has an owner. */
+    /** Has one ephemeral child per owned partition. */
     static final String OWNERS = ROOT + "/owners";
 
-    /** Has an ephemeral child for each live node, with what that node has noticed. */
+    /** Has one ephemeral child per live node, containing that node's report. */
     static final String REPORTS = ROOT + "/reports";
 
     private Paths() {}
@@ -34,7 +34,7 @@ final class Paths {
         return OWNERS + "/" + partition;
     }
 
-    /** The last part of a path. */
+    /** Returns the last path component. */
     static String name(String path) {
         return path.substring(path.lastIndexOf('/') + 1);
     }

@@ -10,7 +10,7 @@ import org.apache.zookeeper.data.Stat;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One session of a registry with ZooKeeper: when it is connected, and when it is over. Confined to the registry's thread. */
+/** Manages the lifecycle of one ZooKeeper session for the registry. Confined to the registry thread. */
 final class RegistrySession {
     private static final Logger LOG = LoggerFactory.getLogger(RegistrySession.class);
 
@@ -23,7 +23,7 @@ final class RegistrySession {
 
     private boolean over;
 
-    /** Counts connections and their losses, so that a timer knows whether it is about the present one. */
+    /** Incremented on every connect and disconnect, so that stale timers can be detected. */
     private int connections;
 
     RegistrySession(ZooKeeperRegistry registry, long number, String servers, int millis) throws IOException {
@@ -64,7 +64,7 @@ final class RegistrySession {
             int limit = sessionMillis();
             registry.later(limit, () -> {
                 if (!over && connections == lost) {
-                    LOG.warn("no connection to ZooKeeper for {} ms", limit);
+                    LOG.warn("Disconnected from ZooKeeper for {} ms; abandoning the session", limit);
                     lose();
                 }
             });
@@ -73,21 +73,21 @@ final class RegistrySession {
         }
     }
 
-    /** The timeout that ZooKeeper has granted, which may differ from the one asked for; before that the latter. */
+    /** Returns the negotiated session timeout, or the requested timeout before negotiation. */
     private int sessionMillis() {
         int granted = client.getSessionTimeout();
         return granted > 0 ? granted : millis;
     }
 
     /**
-     * Gives up the session. Closing it may wait for a server that does not answer, so another thread does that: this
-     * node has to let go of its partitions at once.
+     * Abandons the session. The client is closed on another thread, because closing can block on an unresponsive server
+     * and this node must release its partitions immediately.
      */
     private void lose() {
         if (!over) {
             over = true;
             try {
-                // First, because there may be no thread left to close the session with.
+                // Notify the registry first, because creating the closing thread may fail.
                 registry.lost(this);
             } finally {
                 closeElsewhere();
@@ -96,8 +96,8 @@ final class RegistrySession {
     }
 
     /**
-     * Closes the session on a thread of its own. Left open, it might come back to life, and keep its partitions from
-     * others.
+     * Closes the session on a separate thread. If left open, the session could reconnect and prevent other nodes from
+     * claiming its partitions.
      */
     private void closeElsewhere() {
         Thread ending = new Thread(this::close, "session-end");
@@ -105,12 +105,12 @@ final class RegistrySession {
         try {
             ending.start();
         } catch (OutOfMemoryError e) {
-            LOG.debug("there is no thread to end a session with", e);
+            LOG.debug("Failed to start a thread to close the ZooKeeper session; retrying", e);
             registry.later(ZooKeeperRegistry.RETRY_MILLIS, this::closeElsewhere);
         }
     }
 
-    /** Ends the session now; outstanding requests are still answered. */
+    /** Closes the session immediately. Outstanding requests still receive their callbacks. */
     void end() {
         over = true;
         close();
@@ -128,18 +128,21 @@ final class RegistrySession {
         return over;
     }
 
-    /** Whether this session has made an ephemeral node. */
+    /** Returns whether this session owns an ephemeral znode. */
     boolean isOurs(Stat stat) {
         return stat.getEphemeralOwner() == client.getSessionId();
     }
 
-    /** Gives up the session, unless only the connection was lost: then everything is read again with the next one. */
+    /**
+     * Abandons the session after an error other than a connection loss. After a connection loss, all state is reloaded
+     * on reconnect.
+     */
     void giveUpUnlessDisconnected(String what, Code code) {
         if (over || code == Code.CONNECTIONLOSS || code == Code.SESSIONEXPIRED) {
-            LOG.debug("{}: ZooKeeper says {}", what, code);
+            LOG.debug("Failed to {} in ZooKeeper: {}", what, code);
             return;
         }
-        LOG.error("{} failed, ZooKeeper says {}: the session is given up", what, code);
+        LOG.error("Failed to {} in ZooKeeper: {}; abandoning the session", what, code);
         lose();
     }
 }

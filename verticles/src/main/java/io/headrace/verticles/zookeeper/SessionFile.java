@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers a node's ZooKeeper session in its data directory, so that the next run can end it after a kill. Otherwise
- * other nodes would have to wait until it expires. Ending it is safe, because only one process at a time can use the
- * directory. If anything is wrong with the file, the session still expires by itself.
+ * Stores a node's ZooKeeper session in its data directory, so that the next run can close the session after a kill.
+ * Otherwise other nodes would have to wait for it to expire. This is safe because only one process at a time can use
+ * the directory. If the file is missing or invalid, the session expires normally.
  */
 public final class SessionFile {
     private static final Logger LOG = LoggerFactory.getLogger(SessionFile.class);
@@ -25,9 +25,9 @@ public final class SessionFile {
     private final Path path;
 
     /**
-     * The file of a node.
+     * Creates a session file handle.
      *
-     * @param path in a directory that this process alone uses
+     * @param path a file in a directory that this process uses exclusively
      */
     public SessionFile(Path path) {
         this.path = path;
@@ -40,7 +40,7 @@ public final class SessionFile {
                     Long.toHexString(id) + " " + HexFormat.of().formatHex(password) + "\n",
                     StandardCharsets.UTF_8);
         } catch (IOException e) {
-            LOG.warn("{} cannot be written: {}", path, e.toString());
+            LOG.warn("Failed to write session file {}: {}", path, e.toString());
         }
     }
 
@@ -56,9 +56,9 @@ public final class SessionFile {
             }
             Files.deleteIfExists(path);
         } catch (NoSuchFileException e) {
-            LOG.debug("no former session");
+            LOG.debug("No previous ZooKeeper session found");
         } catch (IOException | IllegalArgumentException e) {
-            LOG.debug("the former session is left to expire", e);
+            LOG.debug("Failed to close the previous ZooKeeper session; leaving it to expire", e);
         }
     }
 
@@ -76,7 +76,7 @@ public final class SessionFile {
                 id,
                 password);
         if (!answered.await(sessionMillis, TimeUnit.MILLISECONDS)) {
-            LOG.debug("ZooKeeper did not answer in time");
+            LOG.debug("Timed out reconnecting to the previous ZooKeeper session");
         }
         former.close();
     }

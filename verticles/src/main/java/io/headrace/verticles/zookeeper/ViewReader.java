@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the view of one session up to date. Answers arrive in the order of ZooKeeper's changes, so each is applied at
- * once; a new view is published when no read is outstanding. Confined to the registry's thread.
+ * Keeps the cluster view of one session up to date. Responses arrive in ZooKeeper's update order, so each is applied
+ * immediately; a new view is published when no reads are outstanding. Confined to the registry thread.
  */
 final class ViewReader {
     private static final Logger LOG = LoggerFactory.getLogger(ViewReader.class);
@@ -39,24 +39,24 @@ final class ViewReader {
     private final Runnable whenLoaded;
 
     /**
-     * One object for all watches: otherwise the client would keep another one with each connection. It also gets
-     * connection events, which it ignores.
+     * Shared by all watches, because the client would otherwise accumulate one watcher per reconnect. Ignores
+     * connection events.
      */
     private final Watcher watcher = this::watched;
 
     private final Map<String, NodeInfo> nodes = new TreeMap<>();
     private final Map<String, String> owners = new TreeMap<>();
 
-    /** Number of reads that are not answered yet. */
+    /** Number of outstanding reads. */
     private int reading;
 
     private boolean loaded;
 
     /**
-     * A reader that has read nothing yet.
+     * Creates a reader with an empty view.
      *
-     * @param number of the session
-     * @param whenLoaded called after each {@link #begin}, when all that there is has been listed
+     * @param number the session number
+     * @param whenLoaded called after each {@link #begin}, once all znodes have been listed
      */
     ViewReader(
             ZooKeeperRegistry registry, RegistrySession session, ZooKeeper client, long number, Runnable whenLoaded) {
@@ -74,17 +74,17 @@ final class ViewReader {
         }
     }
 
-    /** Begins anew, as is necessary after each connection. */
+    /** Reloads the view. Must be called after every connect. */
     void begin() {
         prepare(List.of(Paths.ROOT, Paths.NODES, Paths.OWNERS, Paths.REPORTS));
     }
 
-    /** Whether there is a view. */
+    /** Returns whether the view has been loaded. */
     boolean isLoaded() {
         return loaded;
     }
 
-    /** Creates missing parent nodes, one after the other, then watches and reads. */
+    /** Creates the missing parent znodes in order, then watches and reads them. */
     private void prepare(List<String> missing) {
         if (missing.isEmpty()) {
             watch(Paths.NODES);
@@ -101,15 +101,15 @@ final class ViewReader {
                     if (code == Code.OK || code == Code.NODEEXISTS) {
                         prepare(missing.subList(1, missing.size()));
                     } else {
-                        session.giveUpUnlessDisconnected("creating " + path, code);
+                        session.giveUpUnlessDisconnected("create " + path, code);
                     }
                 }),
                 null);
     }
 
     /**
-     * Watches a parent node, then reads all of it: a watch does not report changes that were missed without a
-     * connection.
+     * Watches a parent znode and then reads all its children, because a watch does not report changes missed while
+     * disconnected.
      */
     private void watch(String parent) {
         client.addWatch(
@@ -120,7 +120,7 @@ final class ViewReader {
                     if (Code.get(rc) == Code.OK) {
                         readAll(parent);
                     } else {
-                        session.giveUpUnlessDisconnected("watching " + path, Code.get(rc));
+                        session.giveUpUnlessDisconnected("watch " + path, Code.get(rc));
                     }
                 }),
                 null);
@@ -137,13 +137,13 @@ final class ViewReader {
                         Set<String> present = new HashSet<>(children);
                         (parent.equals(Paths.NODES) ? nodes : owners).keySet().retainAll(present);
                         present.forEach(child -> read(parent + "/" + child));
-                        if (parent.equals(Paths.OWNERS)) { // the second of two that are read in order
+                        if (parent.equals(Paths.OWNERS)) { // OWNERS is listed last
                             loaded = true;
                             whenLoaded.run();
                         }
                         publish();
                     } else {
-                        session.giveUpUnlessDisconnected("listing " + path, Code.get(rc));
+                        session.giveUpUnlessDisconnected("list " + path, Code.get(rc));
                     }
                 }),
                 null);
@@ -164,12 +164,12 @@ final class ViewReader {
     private void read(String path) {
         read(path, stat -> {}, code -> {
             if (code != Code.NONODE) {
-                session.giveUpUnlessDisconnected("reading " + path, code);
+                session.giveUpUnlessDisconnected("read " + path, code);
             }
         });
     }
 
-    /** Reads a ZooKeeper node into the view and publishes it, then calls either {@code found} or {@code failed}. */
+    /** Reads a znode into the view and publishes the view, then calls either {@code found} or {@code failed}. */
     void read(String path, Consumer<Stat> found, Consumer<Code> failed) {
         reading++;
         client.getData(
@@ -206,17 +206,17 @@ final class ViewReader {
                 registry.seen(node);
             }
         } catch (IllegalArgumentException | DecodeException e) {
-            LOG.error("{} is left out: {}", path, e.getMessage());
+            LOG.error("Ignoring invalid znode {}: {}", path, e.getMessage());
             nodes.remove(Paths.name(path));
         }
     }
 
-    /** Leaves a ZooKeeper node out of the view from now on. */
+    /** Removes a znode from the view. */
     void forget(String path) {
         (path.startsWith(Paths.OWNERS) ? owners : nodes).remove(Paths.name(path));
     }
 
-    /** Tells the registry the view, unless more of it is about to come. */
+    /** Publishes the view to the registry unless reads are outstanding. */
     void publish() {
         if (loaded && reading == 0 && !session.isOver()) {
             registry.changed(session, new ClusterView(number, nodes, owners));

@@ -19,17 +19,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A {@link Registry} in ZooKeeper, where live nodes and owners of partitions are ephemeral nodes. All state belongs to
- * one thread of its own, to which callbacks of the ZooKeeper client hop.
+ * A {@link Registry} that stores live nodes and partition owners as ephemeral znodes. All state is confined to a
+ * dedicated thread, to which ZooKeeper client callbacks are dispatched.
  *
- * <p>A client that has lost its connection learns that its session has expired only when it is connected again. This
- * class does not wait for that: it gives up a session that has been without a connection for the session timeout.
- * Otherwise readers would wait for ever at an owner that others have replaced.
+ * <p>A disconnected ZooKeeper client detects session expiry only after it reconnects. This class instead abandons a
+ * session that has been disconnected for the session timeout. Otherwise readers could wait indefinitely on a stale
+ * owner.
  */
 public final class ZooKeeperRegistry implements Registry, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperRegistry.class);
 
-    /** Pause before something is tried again. */
+    /** Backoff between retries. */
     static final long RETRY_MILLIS = 200;
 
     private final String servers;
@@ -52,16 +52,16 @@ public final class ZooKeeperRegistry implements Registry, AutoCloseable {
         this.servers = servers;
         this.sessionMillis = sessionMillis;
         this.file = file;
-        // Delayed tasks must not hold up the end.
+        // Delayed tasks must not block shutdown.
         thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
     /**
-     * Begins to connect. Blocks for as long as it takes to end the session of this node's former run, if that was killed.
+     * Starts connecting to ZooKeeper. If the previous run of this node was killed, blocks until its session is closed.
      *
-     * @param servers of the ZooKeeper ensemble, as {@code host:port,host:port}
-     * @param sessionMillis how long a node may be silent before its partitions go to others
-     * @param file remembers the session, so that the next run can end it
+     * @param servers the ZooKeeper connect string, as {@code host:port,host:port}
+     * @param sessionMillis the session timeout, after which an unresponsive node's partitions fail over
+     * @param file stores the session so that the next run can close it
      */
     public static ZooKeeperRegistry start(String servers, int sessionMillis, SessionFile file)
             throws InterruptedException {
@@ -72,8 +72,8 @@ public final class ZooKeeperRegistry implements Registry, AutoCloseable {
     }
 
     /**
-     * Completes when this node has been announced for the first time, which has to wait while another node with its id
-     * lives.
+     * Returns a stage that completes when this node is first registered. Registration waits while another live node has
+     * the same ID.
      */
     public CompletionStage<Void> announced() {
         return announced;
@@ -116,15 +116,15 @@ public final class ZooKeeperRegistry implements Registry, AutoCloseable {
     }
 
     /**
-     * Publishes what this node has noticed, for as long as its session lasts. A report may be lost.
+     * Publishes a node report for the lifetime of the session. Delivery is best effort.
      *
-     * @param written gets, on any thread, the time of the write by ZooKeeper's clock, in milliseconds since 1970
+     * @param written called on any thread with the write time according to ZooKeeper's clock, in epoch milliseconds
      */
     public void report(NodeReport report, LongConsumer written) {
         execute(() -> inSession(current -> current.announcement().report(report, written)));
     }
 
-    /** Ends the session, and with it this node's hold on its partitions. */
+    /** Closes the session, which releases all partitions owned by this node. */
     @Override
     public void close() {
         execute(() -> {
@@ -134,7 +134,7 @@ public final class ZooKeeperRegistry implements Registry, AutoCloseable {
         });
         try {
             if (!thread.awaitTermination(sessionMillis, TimeUnit.MILLISECONDS)) {
-                LOG.debug("the session was left to expire");
+                LOG.debug("Timed out closing the ZooKeeper session; leaving it to expire");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -145,7 +145,7 @@ public final class ZooKeeperRegistry implements Registry, AutoCloseable {
         in(sessions, action, () -> {});
     }
 
-    /** Acts in a session, unless it has ended. */
+    /** Runs {@code action} if the given session is still current, and {@code otherwise} if not. */
     private void in(long number, Consumer<RegistrySession> action, Runnable otherwise) {
         RegistrySession current = session;
         if (current == null || number != sessions) {
@@ -162,27 +162,27 @@ public final class ZooKeeperRegistry implements Registry, AutoCloseable {
         try {
             session = new RegistrySession(this, ++sessions, servers, sessionMillis);
         } catch (IOException | RuntimeException | Error e) {
-            // The process may be short of descriptors or threads, for a while.
-            LOG.error("cannot connect to ZooKeeper at {}, will try again: {}", servers, e.toString());
+            // The process may be temporarily out of file descriptors or threads.
+            LOG.error("Failed to connect to ZooKeeper at {}, retrying: {}", servers, e.toString());
             later(RETRY_MILLIS, this::begin);
         }
     }
 
-    // ---------------------------------------------------------------------- for sessions, on the registry's thread
+    // ---- Session support, on the registry thread
 
-    /** Runs a task on the registry's thread; false if that has ended. */
+    /** Runs a task on the registry thread. Returns false if the thread has been shut down. */
     boolean execute(Runnable task) {
         try {
             thread.execute(() -> {
                 try {
                     task.run();
                 } catch (RuntimeException | Error e) {
-                    LOG.error("unexpected failure", e);
+                    LOG.error("Unexpected error on the registry thread", e);
                 }
             });
             return true;
         } catch (RejectedExecutionException e) {
-            return false; // closed
+            return false; // the registry is closed
         }
     }
 
@@ -190,7 +190,7 @@ public final class ZooKeeperRegistry implements Registry, AutoCloseable {
         try {
             var unused = thread.schedule(() -> execute(task), millis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.debug("closed", e);
+            LOG.debug("Dropped a delayed task because the registry is closed", e);
         }
     }
 
@@ -200,8 +200,8 @@ public final class ZooKeeperRegistry implements Registry, AutoCloseable {
     }
 
     /**
-     * Remembers this node's announcement as ZooKeeper has it. An operator may have changed its weight, for instance,
-     * and that holds in the next session, too.
+     * Stores this node's registration as read from ZooKeeper, so that operator changes such as a new weight carry over
+     * to the next session.
      */
     void seen(NodeInfo node) {
         me = node;

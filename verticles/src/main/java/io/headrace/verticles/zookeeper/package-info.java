@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The registry of a cluster in ZooKeeper, and the facts that are decided for good about a cluster. The registry has a
- * thread of its own, to which callbacks of the ZooKeeper client hop. Calls made at startup or by commands block the
- * main thread. Nothing here decides who owns a partition: placement does, and the log enforces it.
+ * Stores the cluster registry and the immutable cluster metadata in ZooKeeper. The registry has a dedicated thread, to
+ * which ZooKeeper client callbacks are dispatched. Calls made at startup or by CLI commands block the main thread. This
+ * package does not decide partition ownership: placement decides it, and the log enforces it.
  *
- * <p>{@code ZooKeeperRegistry} always has one {@code RegistrySession}, and begins the next when that is over. A session
- * reads the cluster's state ({@code ViewReader}), announces this node ({@code Announcement}) and takes partitions for it
+ * <p>{@code ZooKeeperRegistry} always has one {@code RegistrySession}, and starts a new one when it ends. A session
+ * reads the cluster state ({@code ViewReader}), registers this node ({@code Announcement}) and claims partitions
  * ({@code Claims}).
  */
 @NullMarked

@@ -29,12 +29,12 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** Access control with users whose names are their passwords. */
+/** An access control fixture in which each user's password equals the username. */
 public final class TestAccess implements AutoCloseable {
-    /** May do everything. */
+    /** A user with all permissions. */
     public static final String ADMIN = "admin";
 
-    /** What the audit trail has got. */
+    /** The recorded audit events. */
     public final Queue<AuditEvent> noted = new ConcurrentLinkedQueue<>();
 
     private final AccountFile accounts;
@@ -63,7 +63,7 @@ public final class TestAccess implements AutoCloseable {
         }
     }
 
-    /** Adds a user with some permissions, {@code pattern,LEVEL} each. */
+    /** Adds a user with the given grants, each formatted as {@code pattern,LEVEL}. */
     public void add(String user, String... grants) {
         change(() -> {
             accounts.add(user, user);
@@ -74,12 +74,12 @@ public final class TestAccess implements AutoCloseable {
         });
     }
 
-    /** The resources of which the audit trail says that they were changed. */
+    /** Returns the resources that the audit trail records as changed. */
     public List<String> changed() {
         return resources(AuditEvent.Kind.CHANGED);
     }
 
-    /** Those of which it says that they may have been changed. */
+    /** Returns the resources that the audit trail records as possibly changed. */
     public List<String> inDoubt() {
         return resources(AuditEvent.Kind.IN_DOUBT);
     }
@@ -114,19 +114,22 @@ public final class TestAccess implements AutoCloseable {
         control.look();
     }
 
-    /** What a client of the user sends. */
+    /** Returns the {@code Authorization} header value for a user. */
     public static String credentials(String user) {
         return "Basic " + Base64.getEncoder().encodeToString((user + ":" + user).getBytes(StandardCharsets.UTF_8));
     }
 
-    /** A token for segment stores. */
+    /** Returns a segment store token. */
     public String token(String user, String scope, String stream, Level level) {
         Principal principal =
                 control.logIn(credentials(user)).toCompletableFuture().join();
         return control.storeToken(principal, Map.of(Resource.stream(scope, stream), level));
     }
 
-    /** A token that would allow everything, but has expired; at a store or, behind {@code "Node "}, at a controller. */
+    /**
+     * Returns an expired token with all permissions. Use it directly for a segment store, or with the prefix
+     * {@code "Node "} for a controller.
+     */
     public String expired(String subject, String audience) {
         try {
             return sign(
@@ -139,7 +142,7 @@ public final class TestAccess implements AutoCloseable {
         }
     }
 
-    /** As {@link #expired}, but it still counts at another cluster. */
+    /** Like {@link #expired}, but returns an unexpired token signed by another cluster. */
     public static String foreign(String subject, String audience) {
         return sign("k".repeat(64), subject, audience, Instant.now().plusSeconds(600));
     }

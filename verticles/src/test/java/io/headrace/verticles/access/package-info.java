@@ -1,6 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
-/** What tests of several faces need to ask as somebody. */
+/** Authentication fixtures shared by the listener tests. */
 @NullMarked
 package io.headrace.verticles.access;
 

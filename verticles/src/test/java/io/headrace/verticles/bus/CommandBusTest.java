@@ -22,12 +22,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What becomes of a command that does not reach its partition at once; those that do are tested in clusters. */
+/** Tests commands that cannot be delivered immediately. Cluster tests cover normal delivery. */
 @Timeout(60)
 final class CommandBusTest {
     private static final SegmentCommand COMMAND = new SegmentCommand.Seal("s/a/0.#epoch.0");
     private static final SegmentReply REPLY = new SegmentReply.Sealed("s/a/0.#epoch.0");
-    /** Half of it is left for the answer to the last attempt. */
+    /** Leaves half of the deadline for the reply to the last attempt. */
     private static final Patience SHORT = new Patience(600, 600, 0);
 
     private static final Patience LONG = new Patience(40_000, 40_000, 0);
@@ -50,7 +50,7 @@ final class CommandBusTest {
 
         @Override
         public void reply(SegmentReply reply) {
-            told.complete("answered: " + reply);
+            told.complete("reply: " + reply);
         }
 
         @Override
@@ -78,7 +78,7 @@ final class CommandBusTest {
     @Test
     void withoutAnOwnerItIsLostInTheEnd() throws Exception {
         owner = null;
-        assertThat(outcome(bus(SHORT))).isEqualTo("no node has segments-3 at present");
+        assertThat(outcome(bus(SHORT))).isEqualTo("partition segments-3 currently has no owner");
     }
 
     @Test
@@ -88,7 +88,7 @@ final class CommandBusTest {
         Outcome outcome = new Outcome();
         bus(LONG).submit(3, COMMAND, outcome);
         owner = "c";
-        assertThat(outcome.told.get()).isEqualTo("answered: " + REPLY);
+        assertThat(outcome.told.get()).isEqualTo("reply: " + REPLY);
     }
 
     @Test
@@ -99,10 +99,10 @@ final class CommandBusTest {
     @Test
     void aNodeThatDoesNotHaveThePartitionSaysSo() throws Exception {
         bus(SHORT).listen("b", Partitions.ofSegments(Partitions.evenTable(4)));
-        assertThat(outcome(bus(SHORT))).isEqualTo("node b: it does not have segments-3");
+        assertThat(outcome(bus(SHORT))).isEqualTo("node b: not the owner of segments-3");
         bus(SHORT).listen("c", Partitions.ofSegments(Partitions.evenTable(2)));
         owner = "c";
-        assertThat(outcome(bus(SHORT))).isEqualTo("node c: it does not have segments-3");
+        assertThat(outcome(bus(SHORT))).isEqualTo("node c: not the owner of segments-3");
     }
 
     @Test
@@ -117,7 +117,7 @@ final class CommandBusTest {
                 SegmentReply.class,
                 partition -> asked.getAndIncrement() < 2 ? "b" : "c",
                 LONG);
-        assertThat(outcome(bus)).isEqualTo("answered: " + REPLY);
+        assertThat(outcome(bus)).isEqualTo("reply: " + REPLY);
         assertThat(asked).hasValueGreaterThan(2);
     }
 
@@ -126,7 +126,7 @@ final class CommandBusTest {
         node("b", CommandBusTest::answer);
         Outcome outcome = new Outcome();
         bus(LONG).following(3, COMMAND, outcome).notExecuted("segments-3 is closed");
-        assertThat(outcome.told.get()).isEqualTo("answered: " + REPLY);
+        assertThat(outcome.told.get()).isEqualTo("reply: " + REPLY);
     }
 
     @Test
@@ -142,7 +142,7 @@ final class CommandBusTest {
         assertThat(outcome(bus(LONG))).isEqualTo("node b: it failed");
         assertThat(received).hasValue(1);
         received.set(0);
-        assertThat(outcome(bus(new Patience(40_000, 40_000, 2)))).isEqualTo("answered: " + REPLY);
+        assertThat(outcome(bus(new Patience(40_000, 40_000, 2)))).isEqualTo("reply: " + REPLY);
         received.set(0);
         assertThat(outcome(bus(new Patience(40_000, 40_000, 1)))).isEqualTo("node b: it failed");
 
@@ -151,7 +151,7 @@ final class CommandBusTest {
         assertThat(once.told.get()).isEqualTo("the log failed");
         Outcome again = new Outcome();
         bus(new Patience(40_000, 40_000, 2)).following(3, COMMAND, again).lost("the log failed");
-        assertThat(again.told.get()).isEqualTo("answered: " + REPLY);
+        assertThat(again.told.get()).isEqualTo("reply: " + REPLY);
     }
 
     @Test
@@ -162,10 +162,10 @@ final class CommandBusTest {
                 answer(message);
             }
         });
-        assertThat(outcome(bus(new Patience(40_000, 100, 3)))).isEqualTo("answered: " + REPLY);
+        assertThat(outcome(bus(new Patience(40_000, 100, 3)))).isEqualTo("reply: " + REPLY);
     }
 
-    /** The reply to a repeated "create" is "it exists". */
+    /** The original reply matters, because a retried create would return "already exists". */
     @Test
     void aLateReplyCounts() throws Exception {
         List<Message<Buffer>> received = new ArrayList<>();
@@ -175,16 +175,16 @@ final class CommandBusTest {
                 answer(received.get(0));
             }
         });
-        assertThat(outcome(bus(new Patience(40_000, 100, 1_000)))).isEqualTo("answered: " + REPLY);
+        assertThat(outcome(bus(new Patience(40_000, 100, 1_000)))).isEqualTo("reply: " + REPLY);
     }
 
     @Test
     void aNodeThatLosesThePartitionIsNotWaitedFor() throws Exception {
         node("b", message -> owner = "c");
         node("c", CommandBusTest::answer);
-        assertThat(outcome(bus(LONG))).isEqualTo("node b has lost segments-3 and has not answered");
+        assertThat(outcome(bus(LONG))).isEqualTo("node b lost ownership of segments-3 before replying");
         owner = "b";
-        assertThat(outcome(bus(new Patience(40_000, 40_000, 1)))).isEqualTo("answered: " + REPLY);
+        assertThat(outcome(bus(new Patience(40_000, 40_000, 1)))).isEqualTo("reply: " + REPLY);
     }
 
     @Test
@@ -196,12 +196,12 @@ final class CommandBusTest {
                 .toCompletableFuture()
                 .get()
                 .body();
-        assertThat(answer.toString()).contains("does not know commands of that version");
+        assertThat(answer.toString()).contains("unsupported command format version");
     }
 
     @Test
     void whatANodeOfAnotherVersionAnswersIsRefused() throws Exception {
         node("b", message -> message.reply(Buffer.buffer("\0what?")));
-        assertThat(outcome(bus(SHORT))).contains("a reply of an unknown type");
+        assertThat(outcome(bus(SHORT))).contains("a reply of unknown type");
     }
 }

@@ -82,7 +82,7 @@ final class CommandFormatTest {
             try {
                 format.read(bytes, 0, random.nextInt(bytes.length + 1));
             } catch (IllegalArgumentException e) {
-                assertThat(e).hasMessageContaining("the value");
+                assertThat(e).hasMessageContaining("cannot deserialize value");
             }
         }
         byte[] other = new CommandFormat<>(StreamCommand.class).write(new StreamCommand.CreateScope("s"));

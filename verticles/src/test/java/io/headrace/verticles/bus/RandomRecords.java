@@ -22,7 +22,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Instances of records with random components, whatever these are. */
+/** Generates instances of arbitrary record types with random component values. */
 final class RandomRecords {
     private final Random random;
 
@@ -30,7 +30,7 @@ final class RandomRecords {
         random = new Random(seed);
     }
 
-    /** All types that a sealed one permits in the end, but for those that never leave a partition. */
+    /** Returns the concrete subtypes of a sealed type, excluding partition-internal commands. */
     static List<Class<?>> leaves(Class<?> type) {
         List<Class<?>> leaves = new ArrayList<>();
         if (type == SegmentCommand.Own.class) {
@@ -52,7 +52,7 @@ final class RandomRecords {
         }
         Class<?> raw = (Class<?>) type;
         if (raw == LoadOptions.class) {
-            return LoadOptions.atPace(1 + random.nextInt(LoadOptions.MAX_PACE)); // its numbers depend on each other
+            return LoadOptions.atPace(1 + random.nextInt(LoadOptions.MAX_PACE)); // has interdependent fields
         } else if (raw.isSealed()) {
             List<Class<?>> leaves = leaves(raw);
             return make(leaves.get(random.nextInt(leaves.size())));
@@ -83,7 +83,7 @@ final class RandomRecords {
             random.nextBytes(bytes);
             return Unpooled.wrappedBuffer(bytes);
         }
-        throw new IllegalArgumentException("no way to make a " + type);
+        throw new IllegalArgumentException("unsupported scalar type " + type);
     }
 
     private Object collection(ParameterizedType type) {
@@ -108,7 +108,7 @@ final class RandomRecords {
         } else if (raw == SortedSet.class) {
             return new TreeSet<>(list);
         }
-        throw new IllegalArgumentException("no way to make a " + type);
+        throw new IllegalArgumentException("unsupported collection type " + type);
     }
 
     private Object record(Class<?> type) {
@@ -121,7 +121,7 @@ final class RandomRecords {
             constructor.setAccessible(true);
             return constructor.newInstance(values);
         } catch (ReflectiveOperationException e) {
-            throw new IllegalArgumentException("no way to make a " + type + " of " + Arrays.toString(values), e);
+            throw new IllegalArgumentException("cannot instantiate " + type + " with " + Arrays.toString(values), e);
         }
     }
 

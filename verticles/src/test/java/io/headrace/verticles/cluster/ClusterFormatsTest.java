@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What is kept in ZooKeeper, where nodes of other versions read it. */
+/** Tests the formats stored in ZooKeeper, which must stay compatible across versions. */
 final class ClusterFormatsTest {
     private static final NodeInfo NODE = new NodeInfo(
             "n1",

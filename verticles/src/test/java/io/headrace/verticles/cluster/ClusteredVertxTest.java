@@ -86,7 +86,7 @@ final class ClusteredVertxTest {
         vertx.eventBus()
                 .<String>consumer(
                         ClusteredVertx.address("tests", node),
-                        message -> message.reply(node + " has got " + message.body()));
+                        message -> message.reply(node + " received " + message.body()));
     }
 
     @Test
@@ -95,9 +95,9 @@ final class ClusteredVertxTest {
         Vertx two = start("node-2");
         answering(one, "node.1");
         answering(two, "node-2");
-        assertThat(ask(one, "node-2")).isEqualTo("node-2 has got a question");
-        assertThat(ask(two, "node.1")).isEqualTo("node.1 has got a question");
-        assertThat(ask(two, "node-2")).isEqualTo("node-2 has got a question");
+        assertThat(ask(one, "node-2")).isEqualTo("node-2 received a question");
+        assertThat(ask(two, "node.1")).isEqualTo("node.1 received a question");
+        assertThat(ask(two, "node-2")).isEqualTo("node-2 received a question");
 
         Endpoint before = buses.get("node-2");
         await(two.close());
@@ -105,7 +105,7 @@ final class ClusteredVertxTest {
         Vertx again = start("node-2");
         answering(again, "node-2");
         assertThat(buses.get("node-2")).isNotEqualTo(before);
-        assertThat(ask(one, "node-2")).isEqualTo("node-2 has got a question");
+        assertThat(ask(one, "node-2")).isEqualTo("node-2 received a question");
     }
 
     @Test
@@ -113,7 +113,7 @@ final class ClusteredVertxTest {
         Vertx one = start("node-1", "0.0.0.0", Optional.empty());
         Vertx two = start("node-2");
         answering(one, "node-1");
-        assertThat(ask(two, "node-1")).isEqualTo("node-1 has got a question");
+        assertThat(ask(two, "node-1")).isEqualTo("node-1 received a question");
     }
 
     @Test
@@ -124,9 +124,9 @@ final class ClusteredVertxTest {
         Vertx two = certified("node-2", own);
         answering(one, "node.1");
         answering(two, "node-2");
-        assertThat(ask(one, "node-2")).isEqualTo("node-2 has got a question");
-        assertThat(ask(two, "node.1")).isEqualTo("node.1 has got a question");
-        assertThat(ask(two, "node-2")).isEqualTo("node-2 has got a question");
+        assertThat(ask(one, "node-2")).isEqualTo("node-2 received a question");
+        assertThat(ask(two, "node.1")).isEqualTo("node.1 received a question");
+        assertThat(ask(two, "node-2")).isEqualTo("node-2 received a question");
 
         NetClientOptions encrypted = new NetClientOptions()
                 .setSsl(true)
@@ -147,7 +147,7 @@ final class ClusteredVertxTest {
         Vertx two = certified("node-2", own);
         answering(one, "node.1");
         answering(two, "node-2");
-        assertThat(ask(one, "node-2")).isEqualTo("node-2 has got a question");
+        assertThat(ask(one, "node-2")).isEqualTo("node-2 received a question");
         assertThat(shownByBus(own)).isNotEqualTo(renewed);
         assertThat(shownTo("node-3", one, own)).isNotEqualTo(renewed);
 
@@ -157,9 +157,9 @@ final class ClusteredVertxTest {
             assertThat(System.nanoTime()).isLessThan(deadline);
         }
         assertThat(shownTo("node-4", one, own)).isEqualTo(renewed);
-        // Connections that are open stay, and new ones are made.
-        assertThat(ask(one, "node-2")).isEqualTo("node-2 has got a question");
-        assertThat(ask(two, "node.1")).isEqualTo("node.1 has got a question");
+        // Both existing and new connections work after the rotation.
+        assertThat(ask(one, "node-2")).isEqualTo("node-2 received a question");
+        assertThat(ask(two, "node.1")).isEqualTo("node.1 received a question");
     }
 
     private static PemKeyCertOptions keys(Certificates of) {
@@ -172,7 +172,7 @@ final class ClusteredVertxTest {
         return new PemTrustOptions().addCertPath(of.authority().toString());
     }
 
-    /** The certificate that a node shows to another one that connects to it. */
+    /** Returns the certificate that a node presents on inbound connections. */
     private X509Certificate shownByBus(Certificates own) {
         Endpoint bus = requireNonNull(buses.get("node.1"));
         NetClient client = started.get(0)
@@ -186,7 +186,7 @@ final class ClusteredVertxTest {
         return shown;
     }
 
-    /** The certificate that a node shows when it connects to another one, which it has not done before. */
+    /** Returns the certificate that a node presents on a new outbound connection. */
     private X509Certificate shownTo(String other, Vertx node, Certificates own) {
         Promise<X509Certificate> shown = Promise.promise();
         NetServer server = await(node.createNetServer(new NetServerOptions()
@@ -215,14 +215,14 @@ final class ClusteredVertxTest {
         return Certificates.ofMachine(Files.createDirectory(folder), "machine.pem", List.of(LOOPBACK));
     }
 
-    /** Connects to the event bus of a node, and returns when that has closed the connection. */
+    /** Connects to a node's event bus and waits until the node closes the connection. */
     private void awaitHungUp(NetClientOptions options) {
         Endpoint bus = requireNonNull(buses.get("node.1"));
         NetClient stranger = started.get(0).createNetClient(options);
         Future<Void> closed = stranger.connect(bus.port(), bus.host()).compose(socket -> {
             Promise<Void> end = Promise.promise();
             socket.closeHandler(nothing -> end.tryComplete());
-            // The length of a message that would follow.
+            // Send only the length prefix of a message.
             var unused = socket.write(Buffer.buffer().appendInt(1_000));
             return end.future();
         });

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 
-/** Nodes and partitions for tests. */
+/** Creates nodes and partition names for tests. */
 public final class Nodes {
     private static final Endpoint ENDPOINT = new Endpoint("node.test", 1);
 

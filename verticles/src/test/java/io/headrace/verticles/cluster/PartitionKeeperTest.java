@@ -18,7 +18,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Keepers of several nodes over a registry in memory. Everything that happens is a step; the seed says which comes next. */
+/**
+ * Simulates several nodes with an in-memory registry. Each event is one step, and the seed determines the order of
+ * steps.
+ */
 final class PartitionKeeperTest {
     private static final int SEEDS = 60;
     private static final int STEPS = 400;
@@ -111,7 +114,7 @@ final class PartitionKeeperTest {
             world.look(b, Set.of());
             looks++;
         }
-        assertThat(looks).as("looks until the other node tries again").isBetween(100, 999);
+        assertThat(looks).as("checks until the other node retries").isBetween(100, 999);
         assertThat(b.open).containsKey(broken);
     }
 
@@ -132,14 +135,14 @@ final class PartitionKeeperTest {
         }
     }
 
-    /** Nodes, the registry, and what is on its way between them. */
+    /** The simulated nodes, registry and in-flight messages. */
     private static final class World {
         static final int MOVES = 2;
 
         final Random random;
         final Map<String, Member> members = new TreeMap<>();
         final Map<String, NodeInfo> nodes = new TreeMap<>();
-        /** Partition to the session that has it. */
+        /** The owning session of each partition. */
         final Map<String, Session> owners = new TreeMap<>();
 
         long sessions;
@@ -156,7 +159,7 @@ final class PartitionKeeperTest {
             return member;
         }
 
-        /** The session of a node ends; it may learn of it much later. */
+        /** Expires a node's session. The node may be notified much later. */
         void expire(Member member) {
             Session session = member.session;
             if (session == null) {
@@ -217,13 +220,13 @@ final class PartitionKeeperTest {
             }
         }
 
-        /** A node looks at what it could not open, and all that follows happens. */
+        /** Reports disk failures on a node and runs the simulation until it is idle. */
         void look(Member member, Set<String> failing) {
             member.keeper.look(failing);
             run();
         }
 
-        /** One thing happens, at a node that has something before it. */
+        /** Runs one pending task on a random node. */
         boolean step() {
             List<Member> busy =
                     members.values().stream().filter(m -> !m.inbox.isEmpty()).toList();
@@ -242,10 +245,13 @@ final class PartitionKeeperTest {
                 }
                 check();
             }
-            throw new AssertionError("there is no end to it");
+            throw new AssertionError("simulation did not converge");
         }
 
-        /** A partition is open only where the registry says, but for nodes that have not heard of the end of their session. */
+        /**
+         * Asserts that each partition is open only on its registered owner, ignoring nodes not yet notified of session
+         * expiry.
+         */
         void check() {
             for (Member member : members.values()) {
                 for (Map.Entry<String, Session> open : member.open.entrySet()) {
@@ -290,7 +296,7 @@ final class PartitionKeeperTest {
         }
     }
 
-    /** A node: its keeper, its partitions, and its way to the registry. */
+    /** A simulated node with its ownership manager, partitions and registry client. */
     private static final class Member implements Registry, PartitionKeeper.Places, Loop {
         final World world;
         final String id;
@@ -301,10 +307,10 @@ final class PartitionKeeperTest {
         @Nullable
         Session session;
 
-        /** So many times from now on no partition can be prepared for its end. */
+        /** Number of upcoming drain attempts that will fail. */
         int failures;
 
-        /** Where closings wait; null if they happen at once. */
+        /** Deferred close operations; null if closes are not deferred. */
         @Nullable
         List<Runnable> closing;
 

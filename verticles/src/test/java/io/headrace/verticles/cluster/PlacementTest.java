@@ -26,7 +26,9 @@ final class PlacementTest {
                 assertThat(sum).isEqualTo(count);
                 int most = Collections.max(shares.values());
                 int least = shares.size() < nodes ? 0 : Collections.min(shares.values());
-                assertThat(most - least).as("%d on %d", count, nodes).isLessThanOrEqualTo(1);
+                assertThat(most - least)
+                        .as("%d partitions on %d nodes", count, nodes)
+                        .isLessThanOrEqualTo(1);
             }
         }
     }
@@ -47,7 +49,7 @@ final class PlacementTest {
                     .filter(partition -> !Objects.equals(few.get(partition), more.get(partition)))
                     .count();
             assertThat(moved)
-                    .as("%d nodes and one", nodes)
+                    .as("partitions moved when adding one node to %d", nodes)
                     .isGreaterThanOrEqualTo(60 / (nodes + 1))
                     .isLessThanOrEqualTo(2L * 60 / (nodes + 1));
         }
@@ -63,7 +65,7 @@ final class PlacementTest {
         assertThat(Placement.of(partitions, nodes)).isEqualTo(placed);
     }
 
-    /** Nodes of two versions must agree. */
+    /** Nodes running different versions must compute the same assignment. */
     @Test
     void theFunctionIsFixed() {
         assertThat(Placement.of(partitions("segments", 6), cluster(3)))

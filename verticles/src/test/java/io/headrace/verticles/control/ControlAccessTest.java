@@ -164,7 +164,7 @@ final class ControlAccessTest {
     void aTokenIsForWhatTheCallerMayDo() {
         access.add("reader", "prn::/scope:s/stream:t,READ", "prn::/scope:s/reader-group:g,READ");
         access.add("writer", "prn::/scope:s/key-value-table:k,READ_UPDATE");
-        // Who may only read is not refused here: the store does that, and programs hear it at once.
+        // A read-only user still receives a token. The segment store denies writes, so that applications fail fast.
         String token = token("reader", info("s", "t"));
         assertThat(check(token, "s/t/0.#epoch.0", Level.READ)).isEqualTo(Verdict.ALLOWED);
         assertThat(check(token, "s/t/0.#epoch.0", Level.READ_UPDATE)).isEqualTo(Verdict.REFUSED);
@@ -193,7 +193,7 @@ final class ControlAccessTest {
                 .getDelegationToken();
     }
 
-    /** Clients up to 0.8 take it from there. */
+    /** Clients up to version 0.8 read the token from this response. */
     @Test
     void segmentsComeWithAToken() {
         ask(ADMIN, "createScope", ScopeInfo.newBuilder().setScope("s").build(), CreateScopeStatus.getDefaultInstance());
@@ -218,15 +218,15 @@ final class ControlAccessTest {
         access.add("anna", "prn::/scope:s,READ_UPDATE");
         access.limit("anna: streams=1\n");
         assertThat(create("anna", "a")).isEqualTo(GrpcStatus.OK);
-        assertThat(create("anna", "_RGg")).as("that of a reader group").isEqualTo(GrpcStatus.OK);
-        assertThat(create("anna", "a")).as("one that exists").isEqualTo(GrpcStatus.OK);
+        assertThat(create("anna", "_RGg")).as("reader group stream").isEqualTo(GrpcStatus.OK);
+        assertThat(create("anna", "a")).as("existing stream").isEqualTo(GrpcStatus.OK);
         Answer<?> refused = call(
                 credentials("anna"),
                 "createStream",
                 Messages.fixed(info("s", "b"), 1),
                 CreateStreamStatus.getDefaultInstance());
         assertThat(refused.status()).isEqualTo(GrpcStatus.PERMISSION_DENIED);
-        assertThat(refused.text()).contains("the quota of user:anna allows 1 streams");
+        assertThat(refused.text()).contains("stream quota exceeded for user:anna in scope s (limit: 1)");
         assertThat(create(ADMIN, "b")).isEqualTo(GrpcStatus.OK);
     }
 
@@ -236,7 +236,7 @@ final class ControlAccessTest {
                 .status();
     }
 
-    /** A pattern fits texts that are no names, too. */
+    /** Wildcard patterns also match invalid names. */
     @Test
     void thereAreNoTokensForWhatIsNoName() {
         access.add("anna", "prn::/scope:s/stream:*,READ_UPDATE");

@@ -30,12 +30,12 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The transport, and what all procedures have in common. What each answers is tested beside it. */
+/** Tests the transport and the behavior common to all procedures. Individual procedures have separate tests. */
 final class ControlVerticleTest {
     private static final List<MethodDescriptor> PROCEDURES =
             Controller.getDescriptor().findServiceByName("ControllerService").getMethods();
 
-    /** Ends that a client can act upon; the others would be mistakes of ours. */
+    /** Statuses that a client can act on. Any other status indicates a server bug. */
     private static final Set<GrpcStatus> SENSIBLE = EnumSet.of(
             GrpcStatus.OK,
             GrpcStatus.NOT_FOUND,
@@ -109,7 +109,7 @@ final class ControlVerticleTest {
 
     @Test
     void aRequestThatIsNoMessageEndsOnlyItsCall() {
-        // A field 1 that is a string of 255 bytes, of which there is one.
+        // Field 1 declares a 255-byte string but contains only one byte.
         StreamConfig broken = StreamConfig.newBuilder()
                 .setUnknownFields(UnknownFieldSet.newBuilder()
                         .addField(
@@ -191,7 +191,7 @@ final class ControlVerticleTest {
             case STRING -> NAMES.get(random.nextInt(NAMES.size()));
             case ENUM -> field.getEnumType().findValueByNumberCreatingIfUnknown(random.nextInt(5));
             case MESSAGE -> nonsense(message.newBuilderForField(field), random);
-            default -> throw new AssertionError("no field is a " + field.getJavaType());
+            default -> throw new AssertionError("unsupported field type " + field.getJavaType());
         };
     }
 }

@@ -46,7 +46,7 @@ final class GroupProceduresTest {
     }
 
     @Test
-    void create() {
+    void createsReaderGroup() {
         CreateReaderGroupResponse created = create(GROUP);
         assertThat(created.getStatus()).isEqualTo(CreateReaderGroupResponse.Status.SUCCESS);
         assertThat(created.getConfig()).isEqualTo(GROUP);
@@ -91,7 +91,7 @@ final class GroupProceduresTest {
     }
 
     @Test
-    void get() {
+    void returnsReaderGroupConfig() {
         assertThat(get("s", "g").getStatus()).isEqualTo(ReaderGroupConfigResponse.Status.RG_NOT_FOUND);
         create(GROUP);
         assertThat(get("s", "g").getConfig()).isEqualTo(GROUP);
@@ -105,7 +105,7 @@ final class GroupProceduresTest {
     }
 
     @Test
-    void update() {
+    void updatesReaderGroup() {
         assertThat(update(GROUP).getStatus()).isEqualTo(UpdateReaderGroupResponse.Status.RG_NOT_FOUND);
         create(GROUP);
         UpdateReaderGroupResponse updated =
@@ -123,7 +123,7 @@ final class GroupProceduresTest {
     }
 
     @Test
-    void delete() {
+    void deletesReaderGroup() {
         assertThat(delete(ID)).isEqualTo(DeleteReaderGroupStatus.Status.RG_NOT_FOUND);
         create(GROUP);
         assertThat(delete(OTHER_ID)).isEqualTo(DeleteReaderGroupStatus.Status.RG_NOT_FOUND);
@@ -132,7 +132,7 @@ final class GroupProceduresTest {
     }
 
     @Test
-    void subscribers() {
+    void listsAndUpdatesSubscribers() {
         create(GROUP.toBuilder().setRetentionType(1).build());
         assertThat(subscribers(STREAM).getSubscribersList()).containsExactly("s/g");
         assertThat(subscribers(MISSING).getStatus()).isEqualTo(SubscribersResponse.Status.STREAM_NOT_FOUND);

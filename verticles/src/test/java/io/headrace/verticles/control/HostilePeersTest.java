@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
-/** Whatever a peer sends, it loses its own connection, with a line in the log, and touches nothing else. */
+/** Verifies that a misbehaving peer is logged and disconnected without affecting other connections. */
 @Timeout(120)
 final class HostilePeersTest {
     private final TestController controller = withStream(2);
@@ -67,17 +67,17 @@ final class HostilePeersTest {
         }
         return events.stream()
                 .filter(event -> event.getLevel() == level)
-                // Storage that other tests of this JVM have left behind.
+                // Ignore storage services left running by other tests in this JVM.
                 .filter(event -> !event.getLoggerName().startsWith("org.apache."))
-                // The controller's own client of these tests, when its connection is closed.
+                // Ignore messages that the test client logs when its connection closes.
                 .filter(event -> !event.getLoggerName().endsWith(".ConnectionBase"))
-                // What a machine does that others use, too.
+                // Ignore blocked-thread warnings caused by load on a shared machine.
                 .filter(event -> !event.getLoggerName().endsWith(".BlockedThreadChecker"))
                 .map(ILoggingEvent::getFormattedMessage)
                 .toList();
     }
 
-    /** Waits until so many lines say that a connection was ended, one of them with these words. */
+    /** Waits until {@code count} warnings are logged, and asserts that the last one contains the given text. */
     private void awaitEnds(int count, String words) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         while (lines(Level.WARN).size() < count) {
@@ -98,7 +98,7 @@ final class HostilePeersTest {
         return socket;
     }
 
-    /** Sends bytes, and returns what comes back before the server closes the connection. */
+    /** Sends bytes and returns all data received before the server closes the connection. */
     private String sendUntilClosed(byte[] bytes) throws IOException {
         return sendUntilClosed(controller, bytes);
     }
@@ -110,7 +110,7 @@ final class HostilePeersTest {
             out.flush();
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
         } catch (SocketException reset) {
-            // As good as an end: the server had not read all.
+            // A reset also counts as a close; it occurs when the server has unread input.
             return String.valueOf(reset.getMessage());
         }
     }
@@ -127,7 +127,7 @@ final class HostilePeersTest {
         awaitEnds(1, "gRPC port");
     }
 
-    /** As the page of a browser makes it, whose host name leads here. */
+    /** Simulates a browser request in a DNS rebinding attack. */
     @Test
     void aCallOverHttp1() throws IOException {
         String call = "POST /io.pravega.controller.stream.api.grpc.v1.ControllerService/checkScopeExists HTTP/1.1"
@@ -152,7 +152,7 @@ final class HostilePeersTest {
         int ends = 0;
         for (byte[] bytes : garbage) {
             assertThat(sendUntilClosed(bytes)).hasSizeLessThan(1_000);
-            awaitEnds(++ends, "closed the connection");
+            awaitEnds(++ends, "Closed connection");
         }
     }
 
@@ -163,26 +163,26 @@ final class HostilePeersTest {
                 controller.call("createScope", large, CreateScopeStatus.getDefaultInstance());
         assertThat(answer.status()).isEqualTo(GrpcStatus.RESOURCE_EXHAUSTED);
         TestController.assertReadable(answer.text());
-        awaitEnds(1, "more than 4194304, to createScope");
+        awaitEnds(1, "exceeds the limit of 4194304 (procedure createScope)");
     }
 
     @Test
     void aMessageThatOnlySaysThatItIsLarge() throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.writeBytes(Http2.request("a"));
-        // Another call, which does not end: a length of 2 GB, and the first bytes of it.
+        // A second, incomplete call declares a 2 GB message and sends only its first bytes.
         Http2.frame(out, Http2.HEADERS, 4, 3, Http2.headers("a"));
         Http2.frame(out, 0, 0, 3, new byte[] {0, 0x7f, -1, -1, -1, 1, 2, 3});
         assertThat(sendUntilClosed(out.toByteArray())).isNotEmpty();
         awaitEnds(1, "2147483647");
     }
 
-    /** Of each call some megabytes could be in memory. */
+    /** Each incomplete call could otherwise hold several megabytes. */
     @Test
     void callsThatDoNotEnd() throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.writeBytes(Http2.beginning());
-        // The length of a message, and some of it.
+        // A length prefix followed by part of the message.
         byte[] beginning = ByteBuffer.allocate(5_000).putInt(1, 1_000_000).array();
         for (int call = 1; call < 9; call += 2) {
             Http2.frame(out, Http2.HEADERS, 4, call, Http2.headers("a"));
@@ -191,7 +191,7 @@ final class HostilePeersTest {
         try (TestController small = new TestController(new ControlOptions("127.0.0.1", 0, 2, 5, 300, 30_000))) {
             assertThat(sendUntilClosed(small, out.toByteArray())).hasSizeLessThan(1_000);
         }
-        awaitEnds(1, "unfinished calls");
+        awaitEnds(1, "in-flight calls");
     }
 
     @Test
@@ -213,7 +213,7 @@ final class HostilePeersTest {
         assertThat(createScope(controller, second)).isEqualTo(CreateScopeStatus.Status.SUCCESS);
     }
 
-    /** Begins a connection with calls whose answers do not all fit into what a peer takes without saying more. */
+    /** Returns a connection preface followed by calls whose responses exceed the initial flow control window. */
     private static byte[] manyCalls(int count) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.writeBytes(Http2.beginning());
@@ -262,10 +262,10 @@ final class HostilePeersTest {
                 }
             }
         }
-        awaitEnds(1, "does not take");
+        awaitEnds(1, "is not reading");
     }
 
-    /** It could be a thousand times as large as what was sent. */
+    /** A compressed message could expand by a factor of 1,000. */
     @Test
     void aCompressedMessage() {
         TestController.Answer<CreateScopeStatus> answer = controller.call(
@@ -287,7 +287,7 @@ final class HostilePeersTest {
         }
     }
 
-    /** The call is over before it is answered. */
+    /** Each call is cancelled before its response is sent. */
     @Test
     void aCallerThatGivesUp() throws IOException {
         try (Socket socket = connect()) {
@@ -311,7 +311,7 @@ final class HostilePeersTest {
     void tooManyConnections() throws IOException {
         assertStillServes();
         List<Socket> sockets = new ArrayList<>();
-        // One is the controller's own client.
+        // The test client already uses one connection.
         while (sockets.size() < TestController.CONNECTIONS - 1) {
             Socket socket = connect();
             sockets.add(socket);
@@ -319,7 +319,7 @@ final class HostilePeersTest {
             assertThat(Http2.firstFrameOfStream(socket, 1)).isEqualTo(Http2.HEADERS);
         }
         sendUntilClosed(Http2.beginning());
-        awaitEnds(1, "refused a connection");
+        awaitEnds(1, "Rejected connection");
         assertStillServes();
         sockets.get(0).close();
         awaitRoom();
@@ -334,7 +334,7 @@ final class HostilePeersTest {
             for (byte[] beginning : List.of(new byte[0], Http2.beginning(), Http2.request("a"))) {
                 try (Socket socket = connect(impatient)) {
                     socket.getOutputStream().write(beginning);
-                    // It comes to an end.
+                    // Returns once the server closes the connection.
                     assertThat(socket.getInputStream().readAllBytes()).hasSizeLessThan(1_000);
                 }
             }
@@ -348,7 +348,7 @@ final class HostilePeersTest {
             client.getOutputStream().write(Http2.request("a"));
             assertThat(Http2.firstFrameOfStream(client, 1)).isEqualTo(Http2.HEADERS);
             try (Socket silent = connect(impatient)) {
-                assertThat(silent.getInputStream().read()).as("the end").isEqualTo(-1);
+                assertThat(silent.getInputStream().read()).as("end of stream").isEqualTo(-1);
             }
             ByteArrayOutputStream call = new ByteArrayOutputStream();
             Http2.frame(call, Http2.HEADERS, 4, 3, Http2.headers("a"));
@@ -362,7 +362,9 @@ final class HostilePeersTest {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         boolean accepted = false;
         while (!accepted) {
-            assertThat(System.nanoTime()).as("there is room again").isLessThan(deadline);
+            assertThat(System.nanoTime())
+                    .as("connection accepted before the deadline")
+                    .isLessThan(deadline);
             try (Socket socket = connect()) {
                 socket.getOutputStream().write(Http2.request("a"));
                 accepted = Http2.firstFrameOfStream(socket, 1) == Http2.HEADERS;

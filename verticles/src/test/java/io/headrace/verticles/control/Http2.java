@@ -9,7 +9,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** As much of HTTP/2 as it takes to do what no client would. */
+/** Minimal HTTP/2 framing for simulating misbehaving clients. */
 final class Http2 {
     static final String PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
     static final int HEADERS = 1;
@@ -17,12 +17,12 @@ final class Http2 {
     static final int SETTINGS = 4;
     static final int WINDOW_UPDATE = 8;
 
-    /** A frame as it has come. */
+    /** The header of a received frame. */
     record Frame(int type, int flags, int stream) {}
 
     private Http2() {}
 
-    /** A connection's first bytes, without a call. */
+    /** Returns the connection preface. */
     static byte[] beginning() {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.writeBytes(PREFACE.getBytes(StandardCharsets.US_ASCII));
@@ -30,7 +30,7 @@ final class Http2 {
         return out.toByteArray();
     }
 
-    /** A connection's first bytes, with an empty call of checkScopeExists as stream 1. */
+    /** Returns the connection preface followed by an empty {@code checkScopeExists} call on stream 1. */
     static byte[] request(String authority) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.writeBytes(beginning());
@@ -39,7 +39,7 @@ final class Http2 {
         return out.toByteArray();
     }
 
-    /** The header fields of a call of checkScopeExists. */
+    /** Returns the header block for a {@code checkScopeExists} call. */
     static byte[] headers(String authority) {
         return headers(authority, "checkScopeExists");
     }
@@ -61,7 +61,7 @@ final class Http2 {
         return headers.toByteArray();
     }
 
-    /** A message of gRPC, not compressed. */
+    /** Encodes an uncompressed gRPC message. */
     static byte[] message(Message message) {
         byte[] bytes = message.toByteArray();
         return ByteBuffer.allocate(5 + bytes.length)
@@ -70,7 +70,7 @@ final class Http2 {
                 .array();
     }
 
-    /** A literal field, not indexed, whose name is an entry of the static table. */
+    /** Writes an HPACK literal field without indexing, using a name from the static table. */
     private static void header(ByteArrayOutputStream out, int name, String value) {
         if (name < 15) {
             out.write(name);
@@ -97,7 +97,7 @@ final class Http2 {
         out.writeBytes(payload);
     }
 
-    /** Type of the first frame that the server sends on a stream. */
+    /** Returns the type of the first frame that the server sends on a stream. */
     static int firstFrameOfStream(Socket socket, int stream) throws IOException {
         while (true) {
             Frame frame = nextFrame(socket);

@@ -13,7 +13,7 @@ import io.headrace.codecs.control.StreamInfo;
 import io.headrace.codecs.control.UpdateStreamStatus;
 import java.util.Map;
 
-/** Requests that many tests make. */
+/** Request builders and helpers shared by the controller tests. */
 final class Messages {
     static final ScopeInfo SCOPE = scope("s");
     static final StreamInfo STREAM = stream("s", "a");
@@ -52,7 +52,7 @@ final class Messages {
         return (long) epoch << 32 | number;
     }
 
-    /** A controller that has stream {@code s/a} with a number of segments. */
+    /** Starts a controller and creates stream {@code s/a} with the given number of segments. */
     static TestController withStream(int segments) {
         TestController controller = new TestController();
         createScope(controller, SCOPE);

@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** What each procedure needs, written down a second time: a change of {@link Needs} has to be meant. */
+/** Duplicates the permission table to catch accidental changes to {@link Needs}. */
 final class NeedsTest {
-    /** For the scope s, and the stream or table t. */
+    /** The procedures by required permission, for scope {@code s} and stream or table {@code t}. */
     private static final Map<String, String> PROCEDURES = Map.of(
             "nothing",
             "getControllerServerList",
@@ -80,7 +80,7 @@ final class NeedsTest {
         return named((Message.Builder) type.getMethod("newBuilder").invoke(null));
     }
 
-    /** Fills in the names of scope, stream and table, however deep they are. */
+    /** Recursively sets the scope, stream and table names. */
     private static Message named(Message.Builder message) {
         for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
             if (field.isRepeated()) {

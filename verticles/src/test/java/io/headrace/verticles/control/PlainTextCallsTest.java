@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What anybody can send who reaches an encrypted port. */
+/** Tests unauthenticated plaintext input on a TLS port. */
 @Timeout(120)
 final class PlainTextCallsTest {
     private static final int CONNECTIONS = 2;
@@ -85,14 +85,16 @@ final class PlainTextCallsTest {
         try {
             socket.getInputStream().readAllBytes();
         } catch (SocketException reset) {
-            // As good as an end.
+            // A reset also counts as a close.
         }
     }
 
     private void awaitNobody() {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         while (limit.open() > 0) {
-            assertThat(System.nanoTime()).as("a connection is open").isLessThan(deadline);
+            assertThat(System.nanoTime())
+                    .as("all connections closed before the deadline")
+                    .isLessThan(deadline);
             LockSupport.parkNanos(1_000_000);
         }
     }
@@ -122,7 +124,7 @@ final class PlainTextCallsTest {
     void garbageEndsTheConnection() throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.writeBytes(Http2.beginning());
-        // Data of no stream.
+        // A DATA frame on stream 0 is a protocol error.
         Http2.frame(out, 0, 0, 0, new byte[3]);
         try (Socket socket = connect(out.toByteArray())) {
             assertCloses(socket);
@@ -132,18 +134,18 @@ final class PlainTextCallsTest {
 
     @Test
     void answersThatNobodyTakesDoNotPileUp() throws IOException {
-        // Long before the connection would be idle.
+        // Use a long idle timeout, so that it cannot cause the disconnect.
         calls = new PlainTextCalls(limit, 3_600, ServerResponse::getDefaultInstance);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         for (int call = 1; call < 60_000; call += 2) {
-            // It ends with its headers.
+            // The flags are END_STREAM and END_HEADERS, so the call has no body.
             Http2.frame(out, Http2.HEADERS, 5, call, Http2.headers("a"));
         }
         try (Socket socket = connect(Http2.beginning())) {
             try {
                 socket.getOutputStream().write(out.toByteArray());
             } catch (SocketException closed) {
-                // Before all was sent.
+                // The server closed the connection before the write completed.
             }
             awaitNobody();
         }

@@ -15,7 +15,7 @@ final class ResponseQueueTest {
     private final EmbeddedChannel peer = new EmbeddedChannel();
     private final ResponseQueue responses = ResponseQueue.of(peer);
 
-    /** Of each response that was made, completed when the peer takes it. */
+    /** One promise per encoded response. Completing it simulates a finished write. */
     private final List<Promise<Void>> made = new ArrayList<>();
 
     private void addAll() {

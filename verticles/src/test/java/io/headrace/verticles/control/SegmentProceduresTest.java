@@ -142,7 +142,7 @@ final class SegmentProceduresTest {
         assertThat(controller
                         .ask("getTimesOfCut", cut(STREAM, Map.of(0L, 0L)), TimesOfCut.getDefaultInstance())
                         .getTimesMap())
-                .as("nothing was written yet")
+                .as("timestamps of an empty stream")
                 .isEmpty();
         for (long time : new long[] {1, Long.MAX_VALUE}) {
             notFound(
@@ -156,7 +156,7 @@ final class SegmentProceduresTest {
         notFound("getTimesOfCut", cut(MISSING, Map.of(0L, 0L)), TimesOfCut.getDefaultInstance());
     }
 
-    /** A negative offset would tell a client that it has read the segment already. */
+    /** Clients interpret a negative offset as a fully read segment. */
     @Test
     void aHeadBeforeSegments() {
         update(1);

@@ -79,7 +79,7 @@ final class StreamProceduresTest {
     }
 
     @Test
-    void update() {
+    void updatesStream() {
         assertThat(update(fixed(STREAM, 3))).isEqualTo(UpdateStreamStatus.Status.SUCCESS);
         assertThat(update(fixed(MISSING, 3))).isEqualTo(UpdateStreamStatus.Status.STREAM_NOT_FOUND);
         assertThat(update(fixed(stream("none", "a"), 3))).isEqualTo(UpdateStreamStatus.Status.STREAM_NOT_FOUND);
@@ -114,7 +114,7 @@ final class StreamProceduresTest {
     }
 
     @Test
-    void truncate() {
+    void truncatesStream() {
         assertThat(truncate(cut(STREAM, Map.of(0L, 0L, 1L, 0L)))).isEqualTo(UpdateStreamStatus.Status.SUCCESS);
         assertThat(truncate(cut(MISSING, Map.of(0L, 0L)))).isEqualTo(UpdateStreamStatus.Status.STREAM_NOT_FOUND);
         for (Map<Long, Long> offsets : List.<Map<Long, Long>>of(
@@ -140,7 +140,7 @@ final class StreamProceduresTest {
 
     @Test
     @Timeout(60)
-    void scale() {
+    void scalesStream() {
         ScaleResponse started = scale(STREAM, List.of(0L), 0, 0.25, 0.5);
         assertThat(started.getStatus()).isEqualTo(ScaleResponse.ScaleStreamStatus.STARTED);
         assertThat(started.getEpoch()).isZero();
@@ -148,7 +148,7 @@ final class StreamProceduresTest {
                 .extracting(SegmentRange::getSegmentId)
                 .extracting("segmentId_")
                 .containsExactly(id(2, 1), id(3, 1));
-        // It goes on after the answer. Meanwhile any other scaling is refused for that reason.
+        // Scaling continues after the response, and other scale requests are rejected until it completes.
         while (scaleStatus(STREAM, 0) != ScaleStatusResponse.ScaleStatus.SUCCESS) {
             Thread.onSpinWait();
         }

@@ -36,7 +36,7 @@ final class TableProceduresTest {
     }
 
     @Test
-    void create() {
+    void createsTable() {
         assertThat(create(TABLE)).isEqualTo(CreateKeyValueTableStatus.Status.SUCCESS);
         assertThat(create(TABLE)).isEqualTo(CreateKeyValueTableStatus.Status.TABLE_EXISTS);
         assertThat(create(TABLE.toBuilder().setScope("none").build()))
@@ -64,7 +64,7 @@ final class TableProceduresTest {
     }
 
     @Test
-    void configuration() {
+    void returnsTableConfiguration() {
         create(TABLE);
         assertThat(configuration("t").getConfig()).isEqualTo(TABLE);
         assertThat(configuration("none").getStatus()).isEqualTo(KeyValueTableConfigResponse.Status.TABLE_NOT_FOUND);
@@ -88,7 +88,7 @@ final class TableProceduresTest {
     }
 
     @Test
-    void list() {
+    void listsTables() {
         assertThat(list("none", "").getStatus()).isEqualTo(KVTablesInScopeResponse.Status.SCOPE_NOT_FOUND);
         assertThat(list("s", "").getKvtablesList()).isEmpty();
         create(TABLE);

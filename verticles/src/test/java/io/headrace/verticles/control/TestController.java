@@ -48,7 +48,7 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** A controller on a free port over real partitions of streams and segments with logs in memory, and a client of it. */
+/** A controller on an ephemeral port with a gRPC client, backed by real partitions with in-memory logs. */
 public final class TestController implements AutoCloseable {
     static final Endpoint STORE = new Endpoint("store.test", 12345);
 
@@ -81,7 +81,7 @@ public final class TestController implements AutoCloseable {
                 access);
     }
 
-    /** @param heapBytes for what each partition of streams knows */
+    /** @param heapBytes the heap limit for the state of each {@code streams} partition */
     TestController(ControlOptions options, long heapBytes) {
         this(options, heapBytes, Access.OPEN);
     }
@@ -125,7 +125,7 @@ public final class TestController implements AutoCloseable {
         port = verticle.port();
     }
 
-    /** The partitions, for other faces than that of the controller. */
+    /** Returns the {@code streams} partitions, for testing other listeners. */
     public Partitions<StreamCommand, StreamReply> streams() {
         return streams;
     }
@@ -144,7 +144,7 @@ public final class TestController implements AutoCloseable {
                 listener);
     }
 
-    /** The way of a machine back to its partition. */
+    /** Submits commands from a state machine to its own partition. */
     private static final class Self implements Consumer<StreamCommand>, ReplyTo<StreamReply> {
         private final Loop loop;
         private @Nullable Partition<StreamCommand, StreamReply> partition;
@@ -165,22 +165,22 @@ public final class TestController implements AutoCloseable {
         public void lost(String reason) {}
     }
 
-    /** How a call ended. */
+    /** The result of a call. */
     record Answer<A>(
             GrpcStatus status, String text, @Nullable A message) {}
 
-    /** Makes a call and waits for its end. */
+    /** Calls a procedure and waits for the result. */
     <Q extends Message, A extends Message> Answer<A> call(String procedure, Q request, A response) {
         return call(procedure, request, response, call -> call);
     }
 
-    /** As the other, with something said about the call before it is made. */
+    /** Calls a procedure with a customized request and waits for the result. */
     <Q extends Message, A extends Message> Answer<A> call(
             String procedure, Q request, A response, UnaryOperator<GrpcClientRequest<Q, A>> about) {
         ServiceMethod<A, Q> method = ServiceMethod.client(
                 SERVICE, procedure, GrpcMessageEncoder.encoder(), GrpcMessageDecoder.decoder(response));
         Promise<Answer<A>> end = Promise.promise();
-        // On its event loop: elsewhere the response could be over before anybody listens to it.
+        // Run on the event loop; otherwise the response could complete before its handlers are set.
         context.runOnContext(nothing -> client.request(SocketAddress.inetSocketAddress(port, "127.0.0.1"), method)
                 .compose(call -> about.apply(call).send(request))
                 .compose(TestController::answer)
@@ -198,14 +198,14 @@ public final class TestController implements AutoCloseable {
         return end.future();
     }
 
-    /** Makes a call that must succeed. */
+    /** Calls a procedure and asserts that it succeeds. */
     <Q extends Message, A extends Message> A ask(String procedure, Q request, A response) {
         Answer<A> answer = call(procedure, request, response);
         assertThat(answer.status()).as("%s: %s", procedure, answer.text()).isEqualTo(GrpcStatus.OK);
         return Objects.requireNonNull(answer.message());
     }
 
-    /** Makes a call that must fail with a status and a text for people. */
+    /** Calls a procedure and asserts that it fails with the given status and a readable message. */
     void refused(GrpcStatus expected, String procedure, Message request, Message response) {
         Answer<?> answer = call(procedure, request, response);
         assertThat(answer.status()).as("%s: %s", procedure, answer.text()).isEqualTo(expected);
@@ -213,7 +213,7 @@ public final class TestController implements AutoCloseable {
         assertThat(answer.message()).isNull();
     }
 
-    /** A text for people tells what was wrong, and nothing of the inside. */
+    /** Asserts that an error message is not blank and exposes no implementation details. */
     static void assertReadable(String text) {
         assertThat(text).isNotBlank().doesNotContain("Exception", "java.", "io.headrace", "\n", "null");
     }

@@ -95,7 +95,7 @@ final class TransactionProceduresTest {
     }
 
     @Test
-    void ping() {
+    void validatesLeaseOnPing() {
         TxnId id = begin().getTxnId();
         assertThat(ping(STREAM, id, 600_000)).isEqualTo(PingTxnStatus.Status.OK);
         assertThat(ping(STREAM, id, 600_001)).isEqualTo(PingTxnStatus.Status.LEASE_TOO_LARGE);

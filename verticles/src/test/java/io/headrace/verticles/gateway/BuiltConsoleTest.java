@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The console that is committed is the one that its sources make. Needs Node, and its packages or a way to get them. */
+/**
+ * Verifies that the committed console bundle matches its sources. Requires Node.js, and npm packages that are installed
+ * or downloadable.
+ */
 @Timeout(120)
 final class BuiltConsoleTest {
     private static final Path SOURCES = Path.of("console");
@@ -28,14 +31,14 @@ final class BuiltConsoleTest {
     @Test
     void isWhatItsSourcesMake() throws Exception {
         if (!Files.exists(SOURCES.resolve("node_modules/esbuild"))) {
-            assumeTrue(runs("npm", "ci", "--no-audit", "--no-fund"), "no Node, or its packages cannot be had");
+            assumeTrue(runs("npm", "ci", "--no-audit", "--no-fund"), "Node.js or the npm packages are not available");
         }
         Path anew = temporary.resolve("console");
         assertThat(runs("node", "build.js", anew.toString())).isTrue();
         assertThat(names(BUILT)).isEqualTo(names(anew));
         for (String name : names(anew)) {
             assertThat(Files.readString(BUILT.resolve(name)))
-                    .as(name + " is out of date: call npm run build in " + SOURCES)
+                    .as(name + " is out of date; run npm run build in " + SOURCES)
                     .isEqualTo(Files.readString(anew.resolve(name)));
         }
     }
@@ -46,7 +49,7 @@ final class BuiltConsoleTest {
         }
     }
 
-    /** Whether a program is there, and succeeds in time. */
+    /** Runs a command and returns whether it succeeded within the timeout. */
     private boolean runs(String... command) throws Exception {
         Path output = temporary.resolve("output");
         try {

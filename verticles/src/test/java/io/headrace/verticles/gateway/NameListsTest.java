@@ -26,7 +26,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A page has three names here. Each stream has a mark stream, whose name begins with an underscore. */
+/** Uses a page size of three. Each stream has a mark stream, whose name starts with an underscore. */
 final class NameListsTest {
     private static final int SIZE = 3;
     private static final String SCOPE = "scope";
@@ -64,7 +64,7 @@ final class NameListsTest {
         }
     }
 
-    /** Checks that all pages are full and have a token, except the last one. */
+    /** Reads all pages, asserting that each one except the last is full and has a token. */
     private static List<String> all(Function<String, Future<Page>> list) {
         List<String> names = new ArrayList<>();
         String token = "";
@@ -120,7 +120,7 @@ final class NameListsTest {
             assertThat(all(token -> lists.groups(SCOPE, token))).isEqualTo(names);
             assertThat(all(token -> lists.tables(SCOPE, token))).isEqualTo(names);
         }
-        assertThatThrownBy(() -> get(lists.tables("none", ""))).hasMessageContaining("there is no scope none");
+        assertThatThrownBy(() -> get(lists.tables("none", ""))).hasMessageContaining("scope none does not exist");
     }
 
     @Test

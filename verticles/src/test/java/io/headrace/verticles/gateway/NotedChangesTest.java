@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The audit says what was changed, not what a client was told. */
+/** Tests that the audit trail records the outcome of a change even if the client never receives it. */
 @Timeout(60)
 final class NotedChangesTest {
     private final Vertx vertx = Vertx.vertx();
@@ -61,7 +61,7 @@ final class NotedChangesTest {
             if (status == 204) {
                 change.complete();
             } else {
-                change.fail(new ProblemException(status, "it has failed"));
+                change.fail(new ProblemException(status, "simulated failure"));
             }
             assertThat(access.changed()).isEqualTo(status == 204 ? List.of("prn::/scope:s") : List.of());
             assertThat(access.inDoubt()).isEqualTo(status == 503 ? List.of("prn::/scope:s") : List.of());

@@ -43,7 +43,7 @@ final class ResponseDeadlineTest {
     private final BlockingQueue<RoutingContext> unanswered = new LinkedBlockingQueue<>();
     private final BlockingQueue<CompletableFuture<Principal>> logins = new LinkedBlockingQueue<>();
 
-    /** Whoever has credentials waits until a test says who he is. */
+    /** Holds requests with credentials until the test completes their login. */
     private final Access access = new Access() {
         @Override
         public CompletionStage<Principal> logIn(@Nullable String authorization) {
@@ -116,16 +116,15 @@ final class ResponseDeadlineTest {
         problem = "long-term storage: 503 from s3.example";
         HttpResponse<String> read = send("GET", "never");
         assertThat(read.statusCode()).isEqualTo(503);
-        assertThat(detail(read))
-                .isEqualTo("the server could not answer this request in time: long-term storage: 503 from s3.example");
-        assertThat(detail(send("DELETE", "never"))).contains("and may still carry it out: long-term");
+        assertThat(detail(read)).isEqualTo("request timed out: long-term storage: 503 from s3.example");
+        assertThat(detail(send("DELETE", "never"))).contains("but may still be applied: long-term");
         assertThat(detail(send("GET", "busy"))).isEqualTo("busy: long-term storage: 503 from s3.example");
         assertThat(detail(send("GET", "wrong"))).isEqualTo("wrong");
         problem = "";
         assertThat(detail(send("GET", "busy"))).isEqualTo("busy");
     }
 
-    /** Hashes of passwords are slow, and many may have to wait for theirs. */
+    /** Password hashing is slow, so queued logins can exceed the deadline. */
     @Test
     void aLoginThatComesTooLateIsDropped() throws Exception {
         List<Throwable> failures = new CopyOnWriteArrayList<>();
@@ -138,7 +137,7 @@ final class ResponseDeadlineTest {
                 if (i == 0) {
                     login.complete(Access.ANYBODY);
                 } else {
-                    login.completeExceptionally(new IllegalStateException("nobody can say"));
+                    login.completeExceptionally(new IllegalStateException("simulated failure"));
                 }
                 assertThat(detail(send("GET", "wrong"))).isEqualTo("wrong");
             }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 final class StreamJsonTest {
-    /** Periods are told in minutes and sizes in MiB. A policy that came back as 0 would delete nearly everything. */
+    /** Periods are reported in minutes and sizes in MiB. A policy rounded down to 0 would delete almost all data. */
     @Test
     void whoWritesBackWhatWasToldKeepsNoLess() {
         assertComesBack(RetentionPolicy.Type.TIME, 30_000, 60_000);
@@ -35,7 +35,7 @@ final class StreamJsonTest {
     @Test
     void daysThatWereChangedBesideTheirPeriodAreNotIgnored() {
         assertThatThrownBy(() -> retention("\"value\": 30, \"timeBasedRetention\": {\"days\": 7}"))
-                .hasMessage("retentionPolicy.value is 30 days, but timeBasedRetention has 7: leave one of them out");
+                .hasMessage("retentionPolicy.value is 30 days, but timeBasedRetention is 7 days; omit one of them");
     }
 
     private static @Nullable RetentionPolicy retention(String fields) {

@@ -74,7 +74,7 @@ final class PartitionHostTest {
                 number -> number);
     }
 
-    /** The sum that the partition answers, or -1 if it is lost. */
+    /** Submits a number and returns the partition's running sum, or -1 if the command is lost. */
     private static CompletableFuture<Long> submit(HostedPartition<Long, Long> partition, long number) {
         Reply reply = new Reply();
         partition.submit(number, reply);
@@ -132,7 +132,7 @@ final class PartitionHostTest {
         assertThat(sums).hasSize(100).isSorted();
     }
 
-    /** Whoever receives an answer may fail: the others in its frame have theirs nevertheless. */
+    /** A failing reply handler must not prevent delivery of the other replies in the same frame. */
     @Test
     void aReceiverThatFailsCostsNobodyElse() {
         HostedPartition<Long, Long> partition = open("p");
@@ -144,18 +144,18 @@ final class PartitionHostTest {
         assertThat(submit(partition, 1).join()).isEqualTo(4);
     }
 
-    /** Adds 1 twice; the first to be answered throws, the answer to the second is returned. */
+    /** Submits two increments in one batch. The first reply handler throws; the second reply is returned. */
     private static CompletableFuture<Long> submitTogether(HostedPartition<Long, Long> partition) {
         CommandBatch<Long, Long> batch = new CommandBatch<>();
         batch.add(1L, new ReplyTo<>() {
             @Override
             public void reply(Long sum) {
-                throw new IllegalStateException("a receiver fails at " + sum);
+                throw new IllegalStateException("simulated handler failure at sum " + sum);
             }
 
             @Override
             public void lost(String reason) {
-                throw new IllegalStateException("a receiver fails: " + reason);
+                throw new IllegalStateException("simulated handler failure: " + reason);
             }
         });
         Reply second = new Reply();
@@ -202,7 +202,7 @@ final class PartitionHostTest {
         logs.breakLog("p", LogException.Kind.UNAVAILABLE);
         logs.failOpens(3);
         assertThat(submit(partition, 1).join()).isEqualTo(-1);
-        // The command that failed was never stored.
+        // The failed command was never persisted.
         assertThat(submit(partition, 7).join()).isEqualTo(12);
         assertThat(machines).hasSize(5);
     }
@@ -264,7 +264,7 @@ final class PartitionHostTest {
         assertThat(third.join()).isEqualTo(950);
     }
 
-    /** Even if the queue had no room for the notice that its connection has ended. */
+    /** This must hold even if a full queue dropped the disconnect notification. */
     @Test
     void aCommandWhoseClientHasGoneIsNotExecuted() {
         logs.failOpens(Integer.MAX_VALUE);

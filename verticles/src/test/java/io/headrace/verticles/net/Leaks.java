@@ -9,7 +9,7 @@ import io.netty.buffer.PooledByteBufAllocator;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** Collects what Netty's leak detector finds in this process. */
+/** Collects the reports of Netty's leak detector in this process. */
 public final class Leaks {
     private static final int ROUNDS = 3;
     private static final Queue<String> FOUND = new ConcurrentLinkedQueue<>();
@@ -20,11 +20,11 @@ public final class Leaks {
         ByteBufUtil.setLeakListener((type, records) -> FOUND.add(type + records));
     }
 
-    /** Fails if buffers were dropped without a release. */
+    /** Fails if any buffer was garbage collected without being released. */
     public static void assertNone() {
         for (int round = 0; round < ROUNDS; round++) {
             System.gc();
-            // The detector reports when the next buffer is tracked.
+            // The detector reports leaks only when it tracks a new buffer.
             ByteBuf probe = PooledByteBufAllocator.DEFAULT.directBuffer(16);
             probe.release();
         }

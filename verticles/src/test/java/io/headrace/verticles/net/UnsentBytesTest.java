@@ -16,7 +16,7 @@ final class UnsentBytesTest {
     private final List<EmbeddedChannel> peers = new ArrayList<>();
     private long nanos;
 
-    /** A connection whose time stands still, but for what a test lets pass. */
+    /** Creates a connection whose clock is advanced manually. */
     private EmbeddedChannel peer() {
         EmbeddedChannel peer = new EmbeddedChannel();
         peer.freezeTime();
@@ -36,14 +36,14 @@ final class UnsentBytesTest {
         }
     }
 
-    /** Completes when the connection ends, as a write does that the peer has not taken. */
+    /** Simulates a stalled write, which completes when the connection closes. */
     private static Promise<Void> write(EmbeddedChannel peer) {
         Promise<Void> taken = Promise.promise();
         peer.closeFuture().addListener(closed -> taken.tryComplete());
         return taken;
     }
 
-    /** Sends something that the peer does not take. */
+    /** Sends data that the peer never reads. */
     private static Future<Void> send(UnsentBytes unsent, EmbeddedChannel peer, long room, long length) {
         return unsent.send(
                 peer, room, reservation -> reservation.sent(length, write(peer).future()));
@@ -124,7 +124,7 @@ final class UnsentBytesTest {
         first.complete();
         unused = UnsentBytes.count(other, 20, write(other).future());
         pass(3_600);
-        assertThat(peers).as("there is room").allMatch(EmbeddedChannel::isOpen);
+        assertThat(peers).as("peers stay connected within the limit").allMatch(EmbeddedChannel::isOpen);
         unused = UnsentBytes.count(other, 1, write(other).future());
         assertThat(List.of(slow.isOpen(), quick.isOpen(), other.isOpen())).containsExactly(false, true, true);
     }

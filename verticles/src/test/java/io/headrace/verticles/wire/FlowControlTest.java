@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Peers and partitions that do not keep up: reading stops, memory stays bounded, nothing is lost or left behind. */
+/** Verifies that slow peers and partitions pause the socket, keep memory bounded, and cause no data loss or leaks. */
 @Timeout(120)
 final class FlowControlTest {
     private static final long ID = 0x1_0000_0000L;
@@ -49,7 +49,7 @@ final class FlowControlTest {
     void close() {
         store.logs.letGo();
         eventually(
-                "nothing waits for peers that are gone",
+                "unsent bytes of disconnected peers are released",
                 () -> store.node.unsent().inFlight() == 0);
         store.close();
     }
@@ -82,18 +82,20 @@ final class FlowControlTest {
             store.logs.hold();
             int blocks = 600;
             CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(client, blocks));
-            eventually("reading stops", () -> store.node.counters().pauses() > 0);
-            // The bound, the append that reached it, and the rest of the last read.
+            eventually("the socket is paused", () -> store.node.counters().pauses() > 0);
+            // Allow for the limit, the append that reached it, and the rest of the last socket read.
             assertThat(store.node.counters().bytesReceived()).isLessThan(MIB + 4 * BLOCK);
             assertThat(store.node.requestBytes().inFlight()).isLessThan(MIB + 2 * BLOCK);
             store.logs.letGo();
             awaitAcknowledgement(client, blocks);
             writing.get(30, TimeUnit.SECONDS);
         }
-        eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
+        eventually(
+                "the request budget is released",
+                () -> store.node.requestBytes().inFlight() == 0);
     }
 
-    /** Its own keep-alives get no answer, and a client closes a silent connection. */
+    /** A paused client receives no responses to its keep-alives, and would otherwise close the connection as idle. */
     @Test
     void whoIsNotReadFromHearsOfTheServer() throws Exception {
         try (WireClient client = writer(WRITER, SEGMENT)) {
@@ -114,7 +116,7 @@ final class FlowControlTest {
                 WireClient second = writer(other, "s/b/0.#epoch.0")) {
             store.logs.hold();
             CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(first, 200));
-            eventually("reading stops", () -> store.node.counters().pauses() > 0);
+            eventually("the socket is paused", () -> store.node.counters().pauses() > 0);
             assertThat(store.node.requestBytes().inFlight()).isLessThan(2 * MIB + 2 * BLOCK);
             second.append(other, 1, 1, new byte[BLOCK], ID);
             store.logs.letGo();
@@ -129,26 +131,31 @@ final class FlowControlTest {
         WireClient client = writer(WRITER, SEGMENT);
         store.logs.hold();
         CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(client, 600));
-        eventually("reading stops", () -> store.node.counters().pauses() > 0);
+        eventually("the socket is paused", () -> store.node.counters().pauses() > 0);
         client.close();
         assertThat(writing.handle((nothing, failure) -> failure).join()).hasCauseInstanceOf(UncheckedIOException.class);
         store.logs.letGo();
-        eventually("the connection is gone", () -> store.node.counters().open() == 0);
-        eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
+        eventually("the connection is closed", () -> store.node.counters().open() == 0);
+        eventually(
+                "the request budget is released",
+                () -> store.node.requestBytes().inFlight() == 0);
     }
 
-    /** Or peers that come, write and go would fill the memory while a partition is slow. */
+    /** Otherwise short-lived writers could exhaust memory while a partition is slow. */
     @Test
     void appendsOfAPeerThatHasGoneCountUntilTheyAreAnswered() {
         try (WireClient client = writer(WRITER, SEGMENT)) {
             store.logs.hold();
             write(client, 4);
-            eventually("they have arrived", () -> store.node.requestBytes().inFlight() > 4 * BLOCK);
+            eventually(
+                    "the appends are received", () -> store.node.requestBytes().inFlight() > 4 * BLOCK);
         }
-        eventually("the connection is gone", () -> store.node.counters().open() == 0);
+        eventually("the connection is closed", () -> store.node.counters().open() == 0);
         assertThat(store.node.requestBytes().inFlight()).isGreaterThan(4 * BLOCK);
         store.logs.letGo();
-        eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
+        eventually(
+                "the request budget is released",
+                () -> store.node.requestBytes().inFlight() == 0);
     }
 
     private void fill(int blocks) {
@@ -156,14 +163,14 @@ final class FlowControlTest {
             write(client, blocks);
             awaitAcknowledgement(client, blocks);
         }
-        eventually("the writer is gone", () -> store.node.counters().open() == 0);
+        eventually("the writer is disconnected", () -> store.node.counters().open() == 0);
     }
 
     /**
-     * Asks for data and takes none of it, until the server reads nothing more. One at a time: replies that wait together share
-     * the room there is, and the kernels may have enough for all of them.
+     * Sends reads without consuming the replies until the server pauses the connection. Reads are sent one at a time,
+     * because concurrent replies share the budget and might all fit in the kernel buffers.
      *
-     * @return how many replies there will be, each from one byte later on
+     * @return the number of replies to expect, at consecutive offsets
      */
     private int askUntilReadingStops(WireClient client) {
         WireCounters counters = store.node.counters();
@@ -176,7 +183,8 @@ final class FlowControlTest {
             long next = reads + asked + 1;
             client.send(new ReadSegment(SEGMENT, asked, MIB, "", ID));
             eventually(
-                    "there is a reply, or reading stops", () -> counters.reads() == next || counters.pauses() > pauses);
+                    "the read completes or the socket is paused",
+                    () -> counters.reads() == next || counters.pauses() > pauses);
         }
     }
 
@@ -202,17 +210,17 @@ final class FlowControlTest {
         int reads = 300;
         try (WireClient client = writer(WRITER, SEGMENT);
                 WireClient reader = store.connect()) {
-            // Of small events a reply is a copy; it stays until the log has them.
+            // Replies with small events are copies, which are held until the log commits the events.
             store.logs.hold();
             for (int event = 1; event <= appends; event++) {
                 client.append(WRITER, event, 1, new byte[8 << 10], ID);
             }
-            eventually("there is data", () -> heldReplies() == appends);
+            eventually("all appends are executed", () -> heldReplies() == appends);
             long before = PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
             WireCommand[] all = new WireCommand[reads];
             Arrays.fill(all, new ReadSegment(SEGMENT, 0, 2 * MIB, "", ID));
             reader.send(all);
-            eventually("all are executed", () -> heldReplies() == appends + reads);
+            eventually("all reads are executed", () -> heldReplies() == appends + reads);
             assertThat(PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory() - before)
                     .isLessThan(32 * MIB);
             store.logs.letGo();
@@ -222,7 +230,7 @@ final class FlowControlTest {
         }
     }
 
-    /** Replies of the segment's partition that wait for the log. */
+    /** Returns the number of replies in the segment's partition that are waiting for the log. */
     private int heldReplies() {
         return Objects.requireNonNull(store.partitions.at(store.partitions.indexOf(SEGMENT)))
                 .sample()
@@ -242,7 +250,9 @@ final class FlowControlTest {
             frozen.send(reads);
             other.send(new ReadSegment(SEGMENT, 0, 100, "", ID));
             assertThat(other.read(SegmentRead.class).data().readableBytes()).isEqualTo(100);
-            eventually("the connection is cut", () -> store.node.counters().open() == 1);
+            eventually(
+                    "the stalled connection is closed",
+                    () -> store.node.counters().open() == 1);
             other.send(new ReadSegment(SEGMENT, 0, MIB, "", ID));
             assertThat(other.read(SegmentRead.class).data().readableBytes()).isEqualTo(MIB);
         }
@@ -254,7 +264,7 @@ final class FlowControlTest {
         WireClient client = store.connect();
         askUntilReadingStops(client);
         client.close();
-        eventually("the connection is gone", () -> store.node.counters().open() == 0);
+        eventually("the connection is closed", () -> store.node.counters().open() == 0);
     }
 
     @Test
@@ -267,10 +277,10 @@ final class FlowControlTest {
                 client.send(new ReadSegment(SEGMENT, i, MIB, "", ID));
             }
             eventually(
-                    "more is under way than the kernels buffer",
+                    "outbound data exceeds the kernel buffers",
                     () -> store.node.counters().bytesSent() - before > MIB);
             client.sendBytes(new byte[] {0, 0, 0, 99, 0, 0, 0, 0});
-            eventually("the connection is cut", () -> store.node.counters().open() == 0);
+            eventually("the connection is aborted", () -> store.node.counters().open() == 0);
         }
     }
 
@@ -295,11 +305,15 @@ final class FlowControlTest {
         store.logs.hold();
         try (WireClient client = store.connect()) {
             client.send(new MergeSegmentsBatch(ID, SEGMENT, Collections.nCopies(sources, SEGMENT), ""));
-            eventually("it counts", () -> store.node.requestBytes().inFlight() > (long) sources * SEGMENT.length());
+            eventually(
+                    "the request is charged to the budget",
+                    () -> store.node.requestBytes().inFlight() > (long) sources * SEGMENT.length());
             store.logs.letGo();
             client.read(NoSuchSegment.class);
         }
-        eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
+        eventually(
+                "the request budget is released",
+                () -> store.node.requestBytes().inFlight() == 0);
     }
 
     @Test
@@ -339,7 +353,7 @@ final class FlowControlTest {
                 }
                 reader.send(new GetStreamSegmentInfo(ID, SEGMENT, "")).read(StreamSegmentInfo.class);
             }
-            eventually("the reader is gone", () -> store.node.counters().open() == 1);
+            eventually("the reader is disconnected", () -> store.node.counters().open() == 1);
             client.append(WRITER, 1, 1, new byte[BLOCK], ID).read(DataAppended.class);
         }
     }

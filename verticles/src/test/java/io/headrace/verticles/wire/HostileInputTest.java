@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Whatever a peer sends, it closes its own connection, with one line in the log, and touches nothing else. */
+/** Verifies that invalid input logs one message and closes only the offending connection. */
 final class HostileInputTest {
     private final TestStore store = new TestStore();
     private final WireClient bystander = store.connect();
@@ -59,7 +59,7 @@ final class HostileInputTest {
     }
 
     private List<String> messages() {
-        eventually("a line in the log", () -> !log.list.isEmpty());
+        eventually("a message is logged", () -> !log.list.isEmpty());
         return log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
     }
 
@@ -73,14 +73,14 @@ final class HostileInputTest {
 
     @Test
     void http() {
-        assertRefused(ascii("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"), "looks like HTTP:");
+        assertRefused(ascii("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"), "looks like HTTP,");
     }
 
     @Test
     void grpc() {
         assertRefused(
                 ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
-                "looks like HTTP/2 (a gRPC client?): the controller port is 9090");
+                "looks like HTTP/2; gRPC clients must use the controller port 9090");
     }
 
     @Test
@@ -129,7 +129,7 @@ final class HostileInputTest {
         String name = "s".repeat(AppendStream.MAX_SEGMENT_NAME + 1);
         assertRefused(
                 WireClient.bytes(new GetStreamSegmentInfo(1, name, "")),
-                "a segment name has 1025 characters, more than 1024");
+                "segment name must be at most 1024 characters, got 1025");
     }
 
     @Test
@@ -188,7 +188,9 @@ final class HostileInputTest {
                 client.assertClosed();
             }
         }
-        eventually("only the bystander is left", () -> store.node.counters().open() == 1);
+        eventually(
+                "only the healthy client is connected",
+                () -> store.node.counters().open() == 1);
         assertThat(store.node.counters().closedByError()).isEqualTo(30);
         assertThat(messages()).hasSizeLessThan(30);
     }
@@ -205,7 +207,9 @@ final class HostileInputTest {
             }
             first.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
             second.close();
-            eventually("there is room again", () -> small.node.counters().open() == 1);
+            eventually(
+                    "the second connection is closed",
+                    () -> small.node.counters().open() == 1);
             try (WireClient fourth = small.connect()) {
                 fourth.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
             }

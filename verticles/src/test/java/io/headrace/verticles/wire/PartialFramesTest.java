@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
-/** Peers that begin a command and do not complete it cost the node little, and others nothing. */
+/** Verifies that incomplete commands use bounded memory and do not affect other peers. */
 @Timeout(120)
 final class PartialFramesTest {
     private static final long NEVER = 1_000_000;
@@ -60,12 +60,12 @@ final class PartialFramesTest {
     @AfterEach
     void close() {
         ((Logger) LoggerFactory.getLogger(WireNode.class)).detachAppender(log);
-        eventually("all connections are gone", () -> store.node.counters().open() == 0);
+        eventually("all connections are closed", () -> store.node.counters().open() == 0);
         assertThat(store.node.partialFrames().inFlight()).isZero();
         store.close();
     }
 
-    /** The first bytes of a command that announces {@code length} bytes. */
+    /** Returns the start of a frame that declares a payload of {@code length} bytes. */
     private static byte[] begin(int length, int sent) {
         return ByteBuffer.allocate(HEADER_BYTES + sent).putInt(3).putInt(length).array();
     }
@@ -82,7 +82,9 @@ final class PartialFramesTest {
         for (int i = 0; i < 200; i++) {
             clients.add(store.connect().sendBytes(begin(15 * MIB, 100)));
         }
-        eventually("all has arrived", () -> store.node.partialFrames().inFlight() == 200 * (HEADER_BYTES + 100));
+        eventually(
+                "all partial frames are received",
+                () -> store.node.partialFrames().inFlight() == 200 * (HEADER_BYTES + 100));
         assertServes();
         clients.forEach(WireClient::close);
     }
@@ -94,7 +96,7 @@ final class PartialFramesTest {
             client.createSegment("s/a/0.#epoch.0");
             client.setUp(writer, "s/a/0.#epoch.0", SETUP, Long.MIN_VALUE);
             client.send(new AppendBlock(writer, Unpooled.wrappedBuffer(new byte[MIB])));
-            eventually("the block has arrived", () -> store.node.partialFrames().inFlight() == MIB);
+            eventually("the block is received", () -> store.node.partialFrames().inFlight() == MIB);
         }
     }
 
@@ -108,7 +110,7 @@ final class PartialFramesTest {
             client.assertClosed();
             idle.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
         }
-        assertThat(messages()).singleElement().asString().contains("a command was not complete after 200 ms");
+        assertThat(messages()).singleElement().asString().contains("incomplete command timed out after 200 ms");
     }
 
     @Test
@@ -117,7 +119,7 @@ final class PartialFramesTest {
         try (WireClient silent = store.connect()) {
             silent.assertClosed();
         }
-        assertThat(messages()).singleElement().asString().contains("no command came within 200 ms");
+        assertThat(messages()).singleElement().asString().contains("no command received within 200 ms");
     }
 
     @Test
@@ -136,7 +138,9 @@ final class PartialFramesTest {
                     },
                     task -> new Thread(task).start()));
         }
-        eventually("the bound is reached", () -> store.node.partialFrames().inFlight() >= 4 * MIB);
+        eventually(
+                "the partial frame limit is reached",
+                () -> store.node.partialFrames().inFlight() >= 4 * MIB);
         assertServes();
         assertThat(store.node.partialFrames().inFlight()).isLessThan((4 + 16 + 4) * MIB);
         writeUntilAcknowledged(new UUID(5, 6), new byte[MIB]);
@@ -145,7 +149,7 @@ final class PartialFramesTest {
         assertThat(messages()).anySatisfy(line -> assertThat(line).contains("too many incomplete commands"));
     }
 
-    /** Appends; an honest peer that is taken for a hostile one comes back. */
+    /** Appends data and retries on disconnect, because a well-behaved peer can also be evicted. */
     private void writeUntilAcknowledged(UUID writer, byte[] data) {
         String segment = "s/b/0.#epoch.0";
         try (WireClient client = store.connect()) {
@@ -195,7 +199,7 @@ final class PartialFramesTest {
             store.node.holdAppends(true);
             long before = store.node.counters().pauses();
             client.append(writer, 1, 1, new byte[1000], SETUP);
-            eventually("reading stops", () -> store.node.counters().pauses() > before);
+            eventually("the socket is paused", () -> store.node.counters().pauses() > before);
             client.read(KeepAlive.class);
             assertServes();
             store.node.holdAppends(false);
@@ -226,7 +230,7 @@ final class PartialFramesTest {
             assertThat(client.send(get).read(TableRead.class).entries()).hasSize(1);
             long before = store.node.counters().pauses();
             client.send(put);
-            eventually("reading stops", () -> store.node.counters().pauses() > before);
+            eventually("the socket is paused", () -> store.node.counters().pauses() > before);
             store.node.holdAppends(false);
             client.read(TableEntriesUpdated.class);
         }
@@ -253,7 +257,7 @@ final class PartialFramesTest {
     }
 
     private List<String> messages() {
-        eventually("a line in the log", () -> !log.list.isEmpty());
+        eventually("a message is logged", () -> !log.list.isEmpty());
         return log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
     }
 }

@@ -30,7 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
-/** A store on a free port: real sockets, real partitions, logs in memory. */
+/** A segment store on an ephemeral port, with real sockets, real partitions and in-memory logs. */
 final class TestStore implements AutoCloseable {
     static final int PARTITIONS = 4;
     static final WireOptions OPTIONS = WireOptions.DEFAULT.listeningOn("127.0.0.1", 0);
@@ -41,7 +41,7 @@ final class TestStore implements AutoCloseable {
     final Partitions<SegmentCommand, SegmentReply> partitions = Partitions.ofSegments(Partitions.evenTable(PARTITIONS));
     final int port;
 
-    /** Counts what the first timer of this process does. */
+    /** Counts the ticks of the first Vert.x timer, which has ID 0. */
     final LongAdder ticks = new LongAdder();
 
     private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(3));
@@ -88,12 +88,12 @@ final class TestStore implements AutoCloseable {
         return "segments-" + partition;
     }
 
-    /** Name of the partition that has a segment. */
+    /** Returns the name of the partition that owns a segment. */
     String partitionOf(String segment) {
         return name(partitions.indexOf(segment));
     }
 
-    /** Creates a segment as the controller does. */
+    /** Creates a segment directly on its partition, as the controller does. */
     void create(String segment) {
         CompletableFuture<SegmentReply> created = new CompletableFuture<>();
         partitions.submit(segment, new SegmentCommand.Create(segment, 0, 0, 0), new ReplyTo<>() {
@@ -114,7 +114,7 @@ final class TestStore implements AutoCloseable {
         return new WireClient(port);
     }
 
-    /** Closes the port, as a node does that ends. */
+    /** Stops the listener, as during node shutdown. */
     void leave() {
         await(vertx.undeploy(deployment));
     }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A writer is set up, or a reader reads, while its partition is in no process. */
+/** Tests writer setups and reads for a partition that has no owner. */
 final class TransitTest {
     private static final long ID = 0x1_0000_0000L;
     private static final String SEGMENT = "s/a/0.#epoch.0";
@@ -120,12 +120,19 @@ final class TransitTest {
     @Test
     void whatWaitsIsInFlightUntilItsConnectionEnds() {
         sendWithoutAnswer(new ReadSegment(SEGMENT, 0, 1, "t".repeat(60_000), ID));
-        eventually("it is counted", () -> store.node.requestBytes().inFlight() > 60_000);
+        eventually(
+                "the request is charged to the budget",
+                () -> store.node.requestBytes().inFlight() > 60_000);
         client.close();
-        eventually("it is released", () -> store.node.requestBytes().inFlight() == 0);
+        eventually(
+                "the request budget is released",
+                () -> store.node.requestBytes().inFlight() == 0);
     }
 
-    /** Refusals come in the order of their requests, so that of a later one shows that there was none. */
+    /**
+     * Sends a request and asserts that it is deferred. Rejections arrive in request order, so the rejection of a later
+     * request proves that this one was not rejected.
+     */
     private void sendWithoutAnswer(WireCommand request) {
         client.send(request)
                 .assertAnswer(new GetStreamSegmentInfo(ID + 1, SEGMENT, ""), new WrongHost(ID + 1, SEGMENT));

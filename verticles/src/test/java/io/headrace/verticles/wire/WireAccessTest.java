@@ -56,7 +56,7 @@ final class WireAccessTest {
         access.close();
     }
 
-    /** One of each. */
+    /** Returns one request of each type. */
     private static List<Request> requests(String token) {
         UUID id = new UUID(1, 2);
         TableRequest.IteratorArgs all =
@@ -142,7 +142,7 @@ final class WireAccessTest {
                         ""));
     }
 
-    /** What waits for data counts as well: readers of a quiet stream ask once, and hear much later. */
+    /** Revocation also applies to pending reads, which can wait a long time on an idle stream. */
     @Test
     void whoLosesHisPermissionStopsAtOnce() {
         access.add("writer", "prn::/scope:s/stream:t,READ_UPDATE");
@@ -166,7 +166,7 @@ final class WireAccessTest {
         AuthTokenCheckFailed expired = client.read(AuthTokenCheckFailed.class);
         assertThat(expired).isEqualTo(new AuthTokenCheckFailed(1, AuthTokenCheckFailed.EXPIRED));
         client.assertClosed();
-        // A client with events in flight must not take it for final.
+        // A client with in-flight events must receive a retriable error.
         try (WireClient again = store.connect()) {
             String less = access.token("writer", "s", "other", Level.READ_UPDATE);
             again.assertAnswer(

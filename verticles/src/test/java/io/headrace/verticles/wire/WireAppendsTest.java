@@ -33,7 +33,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Acknowledgements, conditions, and the errors of appends. */
+/** Tests append acknowledgements, conditional appends and append errors. */
 final class WireAppendsTest {
     private static final long ID = 0x1_0000_0000L;
     private static final String SEGMENT = "s/a/0.#epoch.0";
@@ -73,7 +73,7 @@ final class WireAppendsTest {
         for (int event = 1; event <= 50; event++) {
             client.append(WRITER, event, 1, DATA, ID);
         }
-        // When this comes back all appends are on their way to the partition.
+        // The keep-alive response confirms that all appends have been submitted to the partition.
         client.send(WireCommand.KeepAlive.INSTANCE).read(WireCommand.KeepAlive.class);
         store.logs.letGo();
         long previous = Long.MIN_VALUE;
@@ -173,7 +173,7 @@ final class WireAppendsTest {
         assertThat(ByteBufUtil.getBytes(all)).isEqualTo(large);
     }
 
-    /** The store looks for leaks when it is closed. */
+    /** The test store checks for buffer leaks on close. */
     @Test
     void buffersOfLargeAppendsReturnToThePoolHoweverTheseEnd() {
         byte[] large = new byte[1 << 20];
@@ -181,11 +181,12 @@ final class WireAppendsTest {
         begin();
         store.logs.hold();
         client.append(WRITER, 1, 1, large, ID);
-        // A block without its end, and half of a frame.
+        // Send an unterminated block and half a frame.
         client.send(new AppendBlock(WRITER, Unpooled.wrappedBuffer(large)));
         client.sendBytes(Arrays.copyOf(WireClient.appendBytes(WRITER, 2, 1, large, ID), large.length / 2));
         client.close();
-        eventually("the connection is gone", () -> store.node.counters().closed.sum() == 1);
+        eventually(
+                "the connection is closed", () -> store.node.counters().closed.sum() == 1);
         store.logs.letGo();
 
         try (WireClient again = store.connect()) {
@@ -197,13 +198,13 @@ final class WireAppendsTest {
         }
     }
 
-    /** Makes the segment's partition fail, and keeps it from being opened until {@code failOpens(0)}. */
+    /** Fails the segment's partition and prevents it from reopening until {@code failOpens(0)} is called. */
     private void loseThePartition() {
         store.logs.failOpens(Integer.MAX_VALUE);
         store.logs.failIdle(store.partitionOf(SEGMENT), LogException.Kind.UNAVAILABLE);
         HostedPartition<?, ?> partition =
                 Objects.requireNonNull(store.partitions.at(store.partitions.indexOf(SEGMENT)));
-        eventually("it is lost", () -> partition.state() == HostedPartition.State.OPENING);
+        eventually("the partition is reopening", () -> partition.state() == HostedPartition.State.OPENING);
     }
 
     @Test
@@ -224,9 +225,9 @@ final class WireAppendsTest {
         begin();
         loseThePartition();
         client.send(new SealSegment(ID, SEGMENT, ""));
-        eventually("the request has arrived", () -> store.node.requestBytes().inFlight() > 0);
+        eventually("the request is received", () -> store.node.requestBytes().inFlight() > 0);
         client.close();
-        eventually("the connection is gone", () -> store.node.counters().open() == 0);
+        eventually("the connection is closed", () -> store.node.counters().open() == 0);
         store.logs.failOpens(0);
         try (WireClient other = store.connect()) {
             other.setUp(WRITER, SEGMENT, ID, Long.MIN_VALUE);
@@ -242,7 +243,7 @@ final class WireAppendsTest {
         client.append(WRITER, 2, 1, DATA, ID);
         client.assertClosed();
         try (WireClient again = store.connect()) {
-            // Waits for the recovery rather than fails.
+            // The setup waits for recovery instead of failing.
             again.setUp(WRITER, SEGMENT, ID, 1);
             again.append(WRITER, 2, 1, DATA, ID);
             assertThat(again.read()).isEqualTo(new DataAppended(WRITER, 2, 1, ID, 8));

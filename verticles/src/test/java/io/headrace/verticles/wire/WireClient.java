@@ -26,7 +26,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.util.UUID;
 
-/** A blocking client: one thread writes frames and reads frames. */
+/** A blocking wire protocol client that writes and reads frames on the calling thread. */
 final class WireClient implements AutoCloseable {
     private static final int TIMEOUT_MILLIS = 30_000;
 
@@ -37,7 +37,9 @@ final class WireClient implements AutoCloseable {
         this(port, 0);
     }
 
-    /** A client whose kernel buffers little, or as much as it likes if {@code receiveBuffer} is 0. */
+    /**
+     * Creates a client with the given socket receive buffer size, or the system default if {@code receiveBuffer} is 0.
+     */
     WireClient(int port, int receiveBuffer) {
         try {
             socket = new Socket();
@@ -95,7 +97,7 @@ final class WireClient implements AutoCloseable {
         }
     }
 
-    /** Reads the next command, which must be of this type. Skips keep-alives that the server sends of its own accord. */
+    /** Reads the next command and asserts its type. Skips unsolicited keep-alives. */
     <T extends WireCommand> T read(Class<T> type) {
         WireCommand command = read();
         while (command instanceof WireCommand.KeepAlive && type != WireCommand.KeepAlive.class) {
@@ -114,12 +116,12 @@ final class WireClient implements AutoCloseable {
         assertThat(ask(request)).isEqualTo(answer);
     }
 
-    /** Checks that the server closes the connection without another byte. */
+    /** Asserts that the server closes the connection without sending more data. */
     void assertClosed() {
         try {
             assertThat(in.read()).isEqualTo(-1);
         } catch (EOFException | SocketException e) {
-            // A reset is as good as an end: the server had not read all.
+            // A reset also counts as a close; it occurs when the server has unread input.
             assertThat(e).isNotNull();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

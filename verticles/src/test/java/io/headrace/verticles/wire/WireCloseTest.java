@@ -8,7 +8,7 @@ import io.headrace.codecs.wire.WireCommand.KeepAlive;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What the end of a connection does to the rest of the process: nothing. */
+/** Verifies that closing a connection does not affect the rest of the process. */
 final class WireCloseTest {
     private final TestStore store = new TestStore();
 
@@ -29,12 +29,14 @@ final class WireCloseTest {
             client.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
             client.sendBytes(new byte[] {1, 2, 3, 4, 5, 6, 7, 8}).assertClosed();
         }
-        eventually("the second is, too", () -> store.node.counters().closed.sum() == 2);
+        eventually(
+                "the second connection is closed",
+                () -> store.node.counters().closed.sum() == 2);
         assertTicking();
     }
 
     private void assertTicking() {
         long before = store.ticks.sum();
-        eventually("a timer goes off", () -> store.ticks.sum() > before + 1);
+        eventually("the timer fires", () -> store.ticks.sum() > before + 1);
     }
 }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** At the rates of these quotas, what has to wait would wait for longer than any test. */
+/** Tests segment store quotas. The rates are so low that a throttled request would outlast the test timeout. */
 @Timeout(60)
 final class WireQuotaTest {
     private static final String SEGMENT = "s/t/0.#epoch.0";
@@ -65,12 +65,12 @@ final class WireQuotaTest {
             setUp(client, id, token);
             client.append(id, 1, 1, EVENT, 1).append(id, 2, 1, EVENT, 1);
             assertThat(client.read(DataAppended.class).eventNumber()).isEqualTo(1);
-            eventually("it is not read from", () -> store.node.counters().pauses() > 0);
+            eventually("the writer is paused", () -> store.node.counters().pauses() > 0);
             setUp(admin, other, access.token(TestAccess.ADMIN, "s", "t", Level.READ_UPDATE));
             assertThat(admin.append(other, 1, 1, EVENT, 1)
                             .read(DataAppended.class)
                             .eventNumber())
-                    .as("others go on")
+                    .as("other principals are not throttled")
                     .isEqualTo(1);
             access.limit("anna: in=1GB/s\n");
             assertThat(client.read(DataAppended.class).eventNumber()).isEqualTo(2);
@@ -88,7 +88,7 @@ final class WireQuotaTest {
             reader.send(new ReadSegment(SEGMENT, 0, EVENT.length, token, 1));
             reader.read(SegmentRead.class);
             reader.send(new ReadSegment(SEGMENT, 0, EVENT.length, token, 2));
-            eventually("it is not read from", () -> store.node.counters().pauses() > 0);
+            eventually("the reader is paused", () -> store.node.counters().pauses() > 0);
             writer.append(id, 2, 1, EVENT, 1).read(DataAppended.class);
             access.limit("");
             assertThat(reader.read(SegmentRead.class).requestId()).isEqualTo(2);
@@ -104,12 +104,12 @@ final class WireQuotaTest {
             try (WireClient second = store.connect()) {
                 second.send(question);
                 assertThat(second.read(ErrorMessage.class).message())
-                        .isEqualTo("the quota of user:anna allows 1 connections at a time");
+                        .isEqualTo("connection quota exceeded for user:anna (limit: 1)");
                 second.assertClosed();
             }
             assertThat(first.ask(question)).isInstanceOf(StreamSegmentInfo.class);
         }
-        eventually("the first is gone", () -> store.node.counters().open() == 0);
+        eventually("the first connection is closed", () -> store.node.counters().open() == 0);
         try (WireClient third = store.connect()) {
             assertThat(third.ask(question)).isInstanceOf(StreamSegmentInfo.class);
         }

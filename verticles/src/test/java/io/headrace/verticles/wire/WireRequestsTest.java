@@ -47,7 +47,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What each request is answered with, in success and in failure. */
+/** Tests the success and failure replies for each segment request. */
 final class WireRequestsTest {
     private static final long ID = 0x1_0000_0007L;
     private static final String SEGMENT = "s/a/0.#epoch.0";

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Byte streams of a published client, however the network cuts them. */
+/** Replays byte streams from the Pravega client with varying TCP fragmentation. */
 final class WireStreamTest {
     private final TestStore store = new TestStore();
 
@@ -127,7 +127,7 @@ final class WireStreamTest {
     private static String content(WireClient client, String segment) {
         WireCommand info = client.ask(new GetStreamSegmentInfo(5, segment, ""));
         while (!(info instanceof StreamSegmentInfo)) {
-            // A keep-alive may still be on its way.
+            // A keep-alive may still be in flight.
             info = client.read();
         }
         if (((StreamSegmentInfo) info).writeOffset() == 0) {

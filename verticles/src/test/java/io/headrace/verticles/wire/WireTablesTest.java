@@ -57,7 +57,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What each request about tables is answered with, in success and in failure, and what it counts for. */
+/** Tests the success and failure replies and the memory accounting for each table request. */
 @Timeout(120)
 final class WireTablesTest {
     private static final long ID = 0x1_0000_0007L;
@@ -343,27 +343,31 @@ final class WireTablesTest {
                 client.send(update(FIXED, entry("abc", ANY, value)));
             }
         });
-        eventually("reading stops", () -> store.node.counters().pauses() > 0);
+        eventually("the socket is paused", () -> store.node.counters().pauses() > 0);
         assertThat(store.node.requestBytes().inFlight()).isBetween((long) MIB, (long) MIB + (256 << 10));
         store.logs.letGo();
         for (int i = 0; i < updates; i++) {
             client.read(TableEntriesUpdated.class);
         }
         writing.join();
-        eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
+        eventually(
+                "the request budget is released",
+                () -> store.node.requestBytes().inFlight() == 0);
     }
 
     @Test
     void anUpdateOfAPeerThatHasGoneCountsUntilItIsAnswered() {
         store.logs.hold();
         client.send(update(FIXED, entry("abc", ANY, "v".repeat(64 << 10))));
-        eventually("it has arrived", () -> store.node.requestBytes().inFlight() > 64 << 10);
+        eventually("the update is received", () -> store.node.requestBytes().inFlight() > 64 << 10);
         client.close();
-        eventually("the connection is gone", () -> store.node.counters().open() == 0);
+        eventually("the connection is closed", () -> store.node.counters().open() == 0);
         long counted = store.node.requestBytes().inFlight();
         store.logs.letGo();
         assertThat(counted).isGreaterThan(64 << 10);
-        eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
+        eventually(
+                "the request budget is released",
+                () -> store.node.requestBytes().inFlight() == 0);
     }
 
     @Test
@@ -372,7 +376,9 @@ final class WireTablesTest {
         Arrays.setAll(keys, i -> "k" + (10 + i));
         store.logs.hold();
         client.send(update(FIXED, entry("abc", ANY, "1")), read(FIXED, keys));
-        eventually("the replies wait", () -> store.node.requestBytes().inFlight() >= 15L * (256 << 10));
+        eventually(
+                "the read is charged for all keys",
+                () -> store.node.requestBytes().inFlight() >= 15L * (256 << 10));
         store.logs.letGo();
         client.read(TableEntriesUpdated.class);
         assertThat(client.read(TableRead.class).entries()).hasSize(keys.length);
@@ -385,10 +391,12 @@ final class WireTablesTest {
         for (int i = 0; i < 100; i++) {
             client.send(read(FIXED, "abc"));
         }
-        eventually("replies wait", () -> store.node.unsent().inFlight() > 2 * MIB);
+        eventually("unsent replies accumulate", () -> store.node.unsent().inFlight() > 2 * MIB);
         client.close();
-        eventually("the connection is gone", () -> store.node.counters().open() == 0);
-        eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
+        eventually("the connection is closed", () -> store.node.counters().open() == 0);
+        eventually(
+                "the request budget is released",
+                () -> store.node.requestBytes().inFlight() == 0);
     }
 
     @Test
@@ -401,12 +409,14 @@ final class WireTablesTest {
                 client.send(read(FIXED, "abc"));
             }
         });
-        eventually("reading stops", () -> store.node.counters().pauses() > 0);
+        eventually("the socket is paused", () -> store.node.counters().pauses() > 0);
         for (int i = 0; i < reads; i++) {
             assertThat(client.read(TableRead.class).entries()).hasSize(1);
         }
         asking.join();
-        eventually("all is released", () -> store.node.requestBytes().inFlight() == 0);
+        eventually(
+                "the request budget is released",
+                () -> store.node.requestBytes().inFlight() == 0);
         client.send(read(FIXED, "abc"), read(FIXED, "abc"));
     }
 }

@@ -103,7 +103,7 @@ final class ZooKeeperRegistryTest {
         toldOther.await(view -> view.nodes().size() == 1 && view.owners().isEmpty());
     }
 
-    /** Its former owner does not know that it has released it, and tries again. */
+    /** The previous owner misses the response to its release and retries it. */
     @Test
     void whatAnotherNodeHasTakenSinceIsNotReleased() throws Exception {
         try (LossyProxy proxy = LossyProxy.to(ensemble.connectString())) {
@@ -133,19 +133,21 @@ final class ZooKeeperRegistryTest {
         assertThat(claim(registry, told, "segments-2")).isTrue();
         toldOther.await(view -> view.owners().containsKey("segments-2"));
         long session = told.view().session();
-        // What a node does that has been started again under the same name.
+        // Simulate a restart of the node with the same ID.
         new SessionFile(directory.resolve("session-a")).endFormer(ensemble.connectString(), SESSION_MILLIS);
         told.await(view -> view.session() > session && view.nodes().size() == 2);
         assertThat(told.lost).isEqualTo(1);
         toldOther.await(view -> view.nodes().size() == 2 && !view.owners().containsKey("segments-2"));
         CompletableFuture<Boolean> late = new CompletableFuture<>();
         registry.claim(session, "segments-2", late::complete);
-        assertThat(late.get()).as("claim in a session that is over").isFalse();
+        assertThat(late.get()).as("claim in an expired session").isFalse();
         assertThat(claim(other, toldOther, "segments-2")).isTrue();
         CompletableFuture<Void> released = new CompletableFuture<>();
         registry.release(session, "segments-2", () -> released.complete(null));
         released.get();
-        assertThat(claim(registry, told, "segments-2")).as("still the other's").isFalse();
+        assertThat(claim(registry, told, "segments-2"))
+                .as("claim while the other node still owns the partition")
+                .isFalse();
     }
 
     @Test
@@ -177,7 +179,7 @@ final class ZooKeeperRegistryTest {
         }
     }
 
-    /** The node may not have heard of its new weight yet. */
+    /** The node may not have received its new weight yet. */
     @Test
     void whatANodeRefusesLeavesItsWeightAsItIs() throws Exception {
         ZooKeeperRegistry registry = begin("a", told);
@@ -191,7 +193,7 @@ final class ZooKeeperRegistryTest {
         toldOther.await(view -> refusing.equals(view.nodes().get("a")));
     }
 
-    /** A connection is lost more often than a session. */
+    /** Connection loss is more common than session expiry. */
     @Test
     void whatIsSaidOfANodeStaysWhenItConnectsAgain() throws Exception {
         try (LossyProxy proxy = LossyProxy.to(ensemble.connectString());
@@ -203,7 +205,8 @@ final class ZooKeeperRegistryTest {
             assertThat(admin.weigh("a", 0)).isTrue();
             proxy.open();
             told.await(view -> node("a", 0).equals(view.nodes().get("a")));
-            // To write the old weight would take three requests, one after the other, of which the first has gone.
+            // Rewriting the old weight would take three sequential requests, the first of which would already have been
+            // sent.
             for (String partition : List.of("segments-5", "segments-6", "segments-7")) {
                 assertThat(claim(registry, told, partition)).isTrue();
             }
@@ -262,7 +265,7 @@ final class ZooKeeperRegistryTest {
         return claimed.get(60, TimeUnit.SECONDS);
     }
 
-    /** What a registry tells. */
+    /** Records registry notifications. */
     private static final class Told implements Registry.Listener {
         private @Nullable ClusterView view;
         private int lost;
@@ -282,12 +285,12 @@ final class ZooKeeperRegistryTest {
         synchronized ClusterView view() {
             ClusterView current = view;
             if (current == null) {
-                throw new IllegalStateException("nothing has been told yet");
+                throw new IllegalStateException("no view has been received yet");
             }
             return current;
         }
 
-        /** The test's time limit ends it. */
+        /** Waits for a matching view. Bounded only by the test timeout. */
         synchronized void await(Predicate<ClusterView> condition) throws InterruptedException {
             while (view == null || !condition.test(view)) {
                 wait();

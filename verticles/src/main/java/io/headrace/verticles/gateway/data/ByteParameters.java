@@ -9,15 +9,15 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parameters of a request that are bytes. Each is either text, or base64 if its name ends with {@code Base64}, as in the
- * entries of a {@link TablePage}.
+ * Reads binary query parameters. A parameter is given as text, or as base64 if its name ends with {@code Base64}, as in
+ * {@link TablePage} entries.
  */
 final class ByteParameters {
     private static final String BASE64 = "Base64";
 
     private ByteParameters() {}
 
-    /** Null if the request has neither form of it. */
+    /** Returns the parameter value, or null if it is absent in both forms. */
     static byte @Nullable [] find(RoutingContext context, String name) {
         MultiMap parameters = context.queryParams();
         String text = parameters.get(name);
@@ -29,15 +29,15 @@ final class ByteParameters {
             throw ProblemException.badRequest(name + " and " + name + BASE64 + " cannot be combined");
         }
         try {
-            // Both alphabets are in use, and a plus sign that was not escaped has become a space.
+            // Accept both alphabets. An unescaped plus sign has been decoded as a space.
             return Base64.getUrlDecoder()
                     .decode(encoded.replace('+', '-').replace(' ', '-').replace('/', '_'));
         } catch (IllegalArgumentException e) {
-            throw ProblemException.badField(name + BASE64, "must be base64, not \"" + encoded + "\"");
+            throw ProblemException.badField(name + BASE64, "must be valid base64, got \"" + encoded + "\"");
         }
     }
 
-    /** Empty if the request has neither form of it. */
+    /** Returns the parameter value, or an empty array if it is absent in both forms. */
     static byte[] get(RoutingContext context, String name) {
         byte[] found = find(context, name);
         return found == null ? new byte[0] : found;

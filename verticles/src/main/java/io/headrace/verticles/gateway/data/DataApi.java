@@ -20,12 +20,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Serves events over HTTP: {@code POST} and {@code GET} on a stream's {@code events}, the latter also as an event
- * stream, and WebSockets on {@code /v1/socket}. Also serves the segments of streams, reader groups, key-value tables, and
- * descriptions of all this. Must be used by one HTTP server, which listens on one event loop.
+ * The HTTP data API: {@code POST} and {@code GET} (also as server-sent events) on a stream's {@code events}, and
+ * WebSockets on {@code /v1/socket}. Also serves stream segments, reader groups, key-value tables and the API
+ * specifications. Must be used by a single HTTP server on a single event loop.
  */
 public final class DataApi {
-    /** The sub-protocols that a WebSocket may ask for. */
+    /** The supported WebSocket subprotocols. */
     public static final List<String> SUB_PROTOCOLS = SocketFormat.subProtocols();
 
     private static final String SOCKET = "/v1/socket";
@@ -41,7 +41,8 @@ public final class DataApi {
     private final ByteBudget budget;
 
     /**
-     * Room for long WebSocket messages that are still arriving, so that slow senders hold up only other long messages.
+     * Separate budget for partially received large WebSocket messages, so that slow senders delay only other large
+     * messages.
      */
     private final ByteBudget arriving;
 
@@ -61,12 +62,12 @@ public final class DataApi {
     }
 
     /**
-     * Adds the routes. Must be called before routes that read bodies are added, and on the event loop that the server
-     * will listen on.
+     * Registers the routes. Must be called on the HTTP server's event loop, before any route that reads request bodies
+     * is added.
      *
-     * @param client of this cluster
-     * @param login knows who has made a request
-     * @return what has been mounted
+     * @param client a client connected to this cluster
+     * @param login authenticates and authorizes requests
+     * @return the mounted API
      */
     public static DataApi mount(Router router, Vertx vertx, HeadraceClient client, DataOptions options, Login login) {
         DataApi api = new DataApi(vertx.getOrCreateContext(), client, options, login);
@@ -85,8 +86,8 @@ public final class DataApi {
     }
 
     /**
-     * Sets a new timer after each tick. After a halt of the process, a periodic timer would fire several times at once,
-     * before any peer could answer.
+     * Uses a one-shot timer for each tick. After a process pause, a periodic timer would fire several times in a row,
+     * before any peer could respond.
      */
     private void tickLater(Vertx vertx) {
         vertx.setTimer(options.pingMillis(), id -> {
@@ -95,7 +96,7 @@ public final class DataApi {
         });
     }
 
-    /** Called once for each interval between two pings. */
+    /** Called once per ping interval. */
     void tick() {
         producers.tick();
         memberships.tick();
@@ -104,7 +105,7 @@ public final class DataApi {
 
     private void upgrade(RoutingContext request) {
         if (!"websocket".equalsIgnoreCase(request.request().getHeader("Upgrade"))) {
-            throw new ProblemException(426, "this path is for WebSockets");
+            throw new ProblemException(426, "this path requires a WebSocket upgrade");
         }
         Channel channel = Channels.of(request.request().connection());
         Principal principal = Login.of(request);
@@ -129,12 +130,12 @@ public final class DataApi {
         return login;
     }
 
-    /** Creates the reading side of a connection. */
+    /** Creates the subscription handler for a connection. */
     SocketReading reading(SocketPeer peer, SocketAccess access) {
         return new SocketReading(peer, access, context, client, large, memberships, options.maxSubscriptions());
     }
 
-    /** Creates the publishing side of a connection. */
+    /** Creates the publish handler for a connection. */
     SocketPublishing publishing(SocketPeer peer) {
         return new SocketPublishing(peer, context, publisher, producers, budget);
     }

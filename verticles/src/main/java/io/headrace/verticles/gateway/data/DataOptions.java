@@ -4,19 +4,19 @@ package io.headrace.verticles.gateway.data;
 import java.util.Set;
 
 /**
- * Bounds for events over HTTP and WebSockets.
+ * Limits for the HTTP and WebSocket data API.
  *
- * @param maxMessageBytes of a body or a WebSocket message, 1 KiB or more
- * @param maxBytesInFlight of unacknowledged events that all connections have published, with some bytes more for each
- *     event. When there is no room, the socket of a publisher is not read. There are separate bounds: half as much each
- *     for request bodies that are arriving, for long WebSocket messages that are arriving, and for values of tables; a
- *     quarter as much for pages of tables; and as much for large events on their way to peers. A peer that does not take
- *     such a value, page or event while others wait loses its connection
- * @param maxConnectionBytes of unacknowledged events of one WebSocket
- * @param maxSubscriptions of one WebSocket
- * @param pingMillis interval of pings to each WebSocket, and of comments in each stream of events. A WebSocket is
- *     closed when it has not answered five pings, or not sent the rest of a long message in that time
- * @param origins of pages of other servers that a browser may use this one from, such as {@code https://shop.example}
+ * @param maxMessageBytes the maximum size of a request body or WebSocket message; at least 1 KiB
+ * @param maxBytesInFlight the maximum size of unacknowledged published events across all connections, including
+ *     per-event overhead. At this limit, the gateway stops reading from publishers. Separate limits are derived from
+ *     it: half each for partially received request bodies, partially received large WebSocket messages and table
+ *     values; a quarter for table pages; and the full amount for outbound large events. A peer that does not read such
+ *     a value, page or event while others are waiting is disconnected
+ * @param maxConnectionBytes the maximum size of unacknowledged events per WebSocket
+ * @param maxSubscriptions the maximum number of subscriptions per WebSocket
+ * @param pingMillis the interval between WebSocket pings and between keep-alive comments in event streams. A WebSocket
+ *     is closed if it misses five pings, or does not complete a large message in that time
+ * @param origins the origins allowed to make cross-origin requests, such as {@code https://shop.example}
  */
 public record DataOptions(
         int maxMessageBytes,
@@ -27,15 +27,23 @@ public record DataOptions(
         Set<String> origins) {
     private static final int MIN_MESSAGE_BYTES = 1 << 10;
 
-    /** Messages of 1 MiB, 64 MiB in flight, 1 MiB of each connection, 64 subscriptions, pings after 20 s, no other origin. */
+    /**
+     * Defaults: 1 MiB messages, 64 MiB in flight, 1 MiB per connection, 64 subscriptions, a 20 s ping interval and no
+     * cross-origin access.
+     */
     public static final DataOptions DEFAULT = new DataOptions(1 << 20, 64L << 20, 1L << 20, 64, 20_000, Set.of());
 
-    /** @throws IllegalArgumentException if a bound leaves no room for a message */
+    /**
+     * Validates the limits.
+     *
+     * @throws IllegalArgumentException if a limit is out of range
+     */
     public DataOptions {
         origins = Set.copyOf(origins);
         if (maxMessageBytes < MIN_MESSAGE_BYTES || maxMessageBytes > maxBytesInFlight || maxSubscriptions < 1) {
-            throw new IllegalArgumentException(
-                    "no room for messages of " + maxMessageBytes + " bytes in " + maxBytesInFlight);
+            throw new IllegalArgumentException("maxMessageBytes must be between " + MIN_MESSAGE_BYTES + " and "
+                    + maxBytesInFlight + " and maxSubscriptions must be positive, got " + maxMessageBytes + " and "
+                    + maxSubscriptions);
         }
     }
 

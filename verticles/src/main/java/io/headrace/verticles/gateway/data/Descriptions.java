@@ -5,7 +5,7 @@ import io.headrace.verticles.gateway.HttpAnswers;
 import io.headrace.verticles.gateway.StaticFiles;
 import io.vertx.ext.web.Router;
 
-/** Serves descriptions of the interface for machines: {@code /v1/openapi.json} and {@code /v1/asyncapi.json}. */
+/** Serves the API specifications {@code /v1/openapi.json} and {@code /v1/asyncapi.json}. */
 final class Descriptions {
     private Descriptions() {}
 

@@ -16,44 +16,47 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscription;
 
 /**
- * Passes events from the client's loop to a peer, as many as it has permits for and as its socket can take. Everything
- * but {@link #onNext} happens on the event loop of the peer's connection.
+ * Forwards events from the client's event loop to a peer, subject to the peer's permits and socket backpressure.
+ * Everything except {@link #onNext} runs on the connection's event loop.
  *
- * @param <M> the message that an event is converted into, on the client's loop
+ * @param <M> the message type that events are converted to on the client's event loop
  */
 final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
     /**
-     * A batch ends with the message that brings it to this size. The next one comes when the peer has taken it. The
-     * signal of Vert.x is not enough: it calls a socket full only when sixteen messages wait, however large they are.
+     * A batch ends once it reaches this size, and the next one starts after it has been written. Vert.x backpressure is
+     * not sufficient: it reports a full write queue only at sixteen messages, regardless of their size.
      */
     static final int BATCH_BYTES = 128 << 10;
 
-    /** Most events of a batch. */
+    /** Maximum number of events per batch. */
     private static final int MAX_BATCH = 64;
 
-    /** Options for a peer that reads nothing else. */
+    /** Reader options for a peer with a single subscription. */
     static final ReaderOptions READING = reading(BATCH_BYTES);
 
     /** Receives the events of a flow. */
     interface Sink<M> {
-        /** The peer's connection. */
+        /** Returns the peer's connection. */
         Channel channel();
 
-        /** Size of a message, in bytes or characters. On the client's loop. */
+        /** Returns the size of a message, in bytes or characters. Called on the client's event loop. */
         int lengthOf(M message);
 
-        /** Size at which the next batch ends, as {@link #lengthOf} measures it. */
+        /** Returns the size limit of the next batch, in the units of {@link #lengthOf}. */
         default int batchBytes() {
             return BATCH_BYTES;
         }
 
-        /** Whether the peer takes less than it is sent; {@link EventFlow#pump} is to be called when it has caught up. */
+        /**
+         * Returns whether the peer is applying backpressure. The sink must call {@link EventFlow#pump} once it has
+         * drained.
+         */
         boolean isFull();
 
-        /** Sends a message. Completes when the peer's socket has taken all of it, or never will. */
+        /** Sends a message. The future completes when the socket write succeeds or fails. */
         Future<Void> event(M message);
 
-        /** Called when everything has been read. */
+        /** Called after the last event. */
         void ended();
 
         void failed(Throwable cause);
@@ -69,21 +72,21 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
     private long permits;
 
     /**
-     * Whether a batch is on its way to the peer. Until its last event has arrived, the next three fields belong to the
-     * client's loop.
+     * Whether a batch is in flight. Until its last event arrives, the next three fields are owned by the client's event
+     * loop.
      */
     private boolean isBatchInFlight;
 
-    /** Size at which the batch is complete. */
+    /** Size limit of the current batch. */
     private int batchBytes;
 
-    /** Number of events that the batch can still take. */
+    /** Number of events that still fit in the current batch. */
     private int left;
 
-    /** Size of the batch so far. */
+    /** Current size of the batch. */
     private long bytes;
 
-    /** Completes when the peer has taken the last large event. */
+    /** Completes when the most recent large event has been sent. */
     private Future<Void> fetching = Future.succeededFuture();
 
     EventFlow(Context context, LargeEvents large, Function<Event<byte[]>, M> form, Sink<M> sink) {
@@ -94,8 +97,8 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
     }
 
     /**
-     * Options that keep little in the server's memory: little is fetched ahead, and an event larger than a batch comes
-     * without its value, which is then fetched by itself.
+     * Returns reader options that minimize server memory. Read-ahead is small, and the value of an event larger than a
+     * batch is fetched separately.
      */
     static ReaderOptions reading(int batchBytes) {
         return ReaderOptions.defaults()
@@ -108,7 +111,7 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
         events.subscribe(this);
     }
 
-    /** Allows this many more events; {@link Long#MAX_VALUE} means without end. */
+    /** Adds permits for the given number of events; {@link Long#MAX_VALUE} means unbounded. */
     void permit(long more) {
         add(more);
         pump();
@@ -118,7 +121,7 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
         permits = permits + more < 0 ? Long.MAX_VALUE : permits + more;
     }
 
-    /** Asks for the next batch, if there are permits and the socket is not full. */
+    /** Requests the next batch if permits are available and the socket is writable. */
     void pump() {
         if (isOver || upstream == null || isBatchInFlight || permits == 0 || sink.isFull()) {
             return;
@@ -131,7 +134,7 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
         upstream.request(1);
     }
 
-    /** Ends the flow: no more events are delivered. */
+    /** Cancels the flow. No further events are delivered. */
     void cancel() {
         isOver = true;
         if (upstream != null) {
@@ -155,12 +158,12 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
     public void onNext(Event<byte[]> event) {
         left--;
         if (!event.hasValue()) {
-            // It is larger than a batch may be, so it ends this one.
+            // The event exceeds the batch size, so it ends this batch.
             context.runOnContext(nothing -> fetch(event));
             return;
         }
         M message = form.apply(event);
-        // The message is larger than the event: its position names all segments.
+        // Measure the message, not the event: its position lists all segments.
         bytes += sink.lengthOf(message);
         boolean isLast = left == 0 || bytes >= batchBytes;
         context.runOnContext(nothing -> {
@@ -186,7 +189,7 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
         long length = event.pointer().length();
         return large.fetch(event, form).compose(message -> reservation.sent(length, deliver(message)), cause -> {
             if (cause instanceof DamagedDataException damage && damage.resumeOffset() >= 0) {
-                // The event overlaps a range that an operator has skipped. It uses no permit.
+                // The event overlaps a range skipped by an operator, so return its permit.
                 add(1);
                 return Future.succeededFuture();
             }
@@ -194,12 +197,12 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
         });
     }
 
-    /** Completes also if the connection ends before the peer has taken it. */
+    /** Sends a message. The future succeeds even if the connection closes first. */
     private Future<Void> deliver(M message) {
         return isOver ? Future.succeededFuture() : sink.event(message).otherwiseEmpty();
     }
 
-    /** The peer has taken a whole batch, and gets the next one when its quota allows that. */
+    /** Requests the next batch as soon as the peer's quota allows. */
     private void arrived() {
         Shares.awaitOut(sink.channel()).onComplete(come -> {
             isBatchInFlight = false;
@@ -212,7 +215,7 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
     public void onError(Throwable cause) {
         context.runOnContext(nothing -> {
             if (cause instanceof DamagedDataException) {
-                // A large event before the damage may still be in flight.
+                // A large event preceding the damaged range may still be in flight.
                 fetching.onComplete(done -> failed(cause));
             } else {
                 failed(cause);

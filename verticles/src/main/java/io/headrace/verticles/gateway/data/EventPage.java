@@ -12,12 +12,9 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 
-/**
- * Answers a request with a page of events. The page ends at the requested number, at its maximum size, or when there
- * are no more events.
- */
+/** Responds with a page of events. The page ends at the requested count, the size limit or the last available event. */
 final class EventPage implements EventFlow.Sink<JsonObject> {
-    /** A page ends with the event that brings it to this size. */
+    /** A page ends once it reaches this size. */
     private static final int MAX_CHARACTERS = 1 << 20;
 
     private final RoutingContext request;
@@ -27,8 +24,8 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
     private long characters;
 
     /**
-     * @param start where the answer begins
-     * @param limit on the number of events
+     * @param start the start position
+     * @param limit the maximum number of events
      */
     EventPage(RoutingContext request, String start, int limit) {
         this.request = request;
@@ -41,7 +38,7 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
             return;
         }
         EventFlow<JsonObject> flow = new EventFlow<>(request.vertx().getOrCreateContext(), large, EventJson::of, this);
-        // Called when the answer is given, and when the peer has gone.
+        // Runs when the response ends or the peer disconnects.
         request.addEndHandler(ended -> flow.cancel());
         flow.permit(left);
         flow.begin(reader.events());
@@ -81,7 +78,7 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
     @Override
     public void failed(Throwable cause) {
         if (cause instanceof DamagedDataException && !events.isEmpty()) {
-            // The intact events are delivered first; the request for the next page fails.
+            // Deliver the intact events first; the request for the next page will fail.
             ended();
         } else {
             request.fail(Failures.of(cause));

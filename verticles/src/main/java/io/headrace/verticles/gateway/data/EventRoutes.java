@@ -18,7 +18,7 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.function.Consumer;
 
-/** HTTP routes that publish events, and read them from a given position. */
+/** HTTP routes that publish events and read them from a given position. */
 final class EventRoutes {
     static final String EVENTS = "/v1/scopes/:scope/streams/:stream/events";
 
@@ -57,7 +57,7 @@ final class EventRoutes {
         return new StreamName(context.pathParam("scope"), context.pathParam("stream"));
     }
 
-    /** The position that a request reads from. */
+    /** Parses the start position of a read request. */
     static ReadFrom from(RoutingContext context, StreamName stream, String byDefault) {
         return Places.parse(stream, Query.parameter(context, "from", byDefault));
     }
@@ -80,7 +80,7 @@ final class EventRoutes {
         try {
             key = keys.of(event);
         } catch (IllegalArgumentException e) {
-            throw ProblemException.badRequest("the body " + e.getMessage());
+            throw ProblemException.badRequest("request body " + e.getMessage());
         }
         return publisher.publish(stream, key, event).map(1);
     }
@@ -129,10 +129,10 @@ final class EventRoutes {
                 return limit;
             }
         } catch (NumberFormatException e) {
-            // Refused below.
+            // Rejected below.
         }
         throw ProblemException.badField(
-                "limit", "must be a whole number from 1 to " + MAX_EVENTS + ", not \"" + text + "\"");
+                "limit", "must be an integer between 1 and " + MAX_EVENTS + ", got \"" + text + "\"");
     }
 
     private static void answer(RoutingContext context, AsyncResult<JsonObject> done) {

@@ -22,19 +22,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends events without end, as server-sent events for the {@code EventSource} of a browser. The position is the id, so
- * that a browser that has lost its connection goes on by itself. Events that are not text, or have a carriage return,
- * which the format cannot keep, are of type {@code base64}. A peer that begins at the end of a stream, or at a cut,
- * first gets an event of type {@code subscribed} with that cut. The last event is of type {@code ended} if the stream
- * is sealed, or {@code failed}: for an {@code EventSource} an {@code error} is a lost connection.
+ * Streams events as server-sent events to a browser's {@code EventSource}. The event ID is the position, so the browser
+ * resumes automatically after a disconnect. Events that are binary or contain a carriage return, which the format
+ * cannot represent, have type {@code base64}. A peer that starts at the tail or at a stream cut first receives a
+ * {@code subscribed} event with that cut. The last event has type {@code ended} if the stream is sealed, or
+ * {@code failed} on errors ({@code EventSource} uses {@code error} for connection loss).
  *
- * <p>When a response ends, an {@code EventSource} connects again with the last id that it got, until it is answered with a
- * status such as 204. So the last event has the id {@code end}, unless another attempt may succeed.
+ * <p>When a response ends, an {@code EventSource} reconnects with its last ID until it receives a status such as 204.
+ * The last event therefore has the ID {@code end}, unless a retry may succeed.
  */
 final class EventStream implements EventFlow.Sink<String> {
     static final String TYPE = "text/event-stream";
 
-    /** Id after which there is nothing more to read. */
+    /** The event ID that marks the end of the stream. */
     private static final String END = "end";
 
     private static final Logger LOG = LoggerFactory.getLogger(EventStream.class);
@@ -70,9 +70,9 @@ final class EventStream implements EventFlow.Sink<String> {
         EventFlow<String> flow = new EventFlow<>(request.vertx().getOrCreateContext(), large, EventStream::text, this);
         response.setChunked(true)
                 .putHeader("Content-Type", TYPE)
-                // Proxies that compress would collect events first.
+                // Compressing proxies would buffer the events.
                 .putHeader("Cache-Control", "no-store, no-transform")
-                // nginx would keep them until it has some kilobytes.
+                // By default, nginx buffers several kilobytes before forwarding.
                 .putHeader("X-Accel-Buffering", "no");
         long timer = request.vertx().setPeriodic(pingMillis, id -> {
             if (!response.writeQueueFull()) {
@@ -90,8 +90,8 @@ final class EventStream implements EventFlow.Sink<String> {
     }
 
     /**
-     * Tells the peer at once that it is connected, and at which cut. Some browsers keep an id only if data comes with
-     * it.
+     * Returns the initial message, which confirms the connection and reports the starting stream cut. Some browsers
+     * ignore an ID without data.
      */
     private static String greeting(ReadFrom start) {
         return start instanceof ReadFrom.Cut cut
@@ -156,7 +156,7 @@ final class EventStream implements EventFlow.Sink<String> {
         last("failed", new JsonObject().put("status", status).put("detail", detail), status < 500);
     }
 
-    /** @param isFinal whether the peer would only get the same event if it connected again */
+    /** @param isFinal whether reconnecting would only produce the same event again */
     private void last(String type, JsonObject data, boolean isFinal) {
         String id = isFinal ? "id: " + END + "\n" : "";
         var unused = send(id + "event: " + type + "\ndata: " + data.encode() + "\n\n");

@@ -14,11 +14,11 @@ import io.headrace.client.TruncatedException;
 import io.headrace.client.UnavailableException;
 import io.headrace.verticles.gateway.ProblemException;
 
-/** Maps failures of the client to HTTP statuses. */
+/** Maps client exceptions to HTTP statuses. */
 final class Failures {
     private Failures() {}
 
-    /** Converts a failure for the peer that sent the request. Internal errors are returned unchanged. */
+    /** Converts a failure to a {@link ProblemException} for the peer. Internal errors are returned unchanged. */
     static Throwable of(Throwable cause) {
         if (cause instanceof HeadraceException failure) {
             return new ProblemException(status(failure), String.valueOf(failure.getMessage()));

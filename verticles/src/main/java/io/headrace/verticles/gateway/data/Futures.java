@@ -6,11 +6,11 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 
-/** Converts calls of the client into futures of Vert.x. */
+/** Adapts reactive client calls to Vert.x futures. */
 final class Futures {
     private Futures() {}
 
-    /** Makes a call. The future completes on the event loop of the context. */
+    /** Subscribes to a call. The future completes on the context's event loop. */
     static <T> Future<T> on(Context context, Single<T> call) {
         Promise<T> done = Promise.promise();
         var unused = call.subscribe(

@@ -24,22 +24,22 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 
-/** Tells how far a reader group is behind, which reader has which segment, and who holds up its checkpoints. */
+/** Reports a reader group's lag, its segment assignments and the readers that block its checkpoints. */
 final class GroupReport {
-    /** The number of events is estimated from this many bytes of a segment, if there are more. */
+    /** Maximum number of bytes sampled per segment to estimate the event count. */
     private static final long SAMPLE_BYTES = 16 << 10;
 
-    /** Segments whose events are counted, those with most to read first. */
+    /** Maximum number of segments to sample, largest backlog first. */
     private static final int SAMPLES = 32;
 
     private static final int SAMPLES_AT_A_TIME = 4;
 
-    /** Segments in an answer, those with most to read first. */
+    /** Maximum number of segments in a response, largest backlog first. */
     private static final int MAX_SEGMENTS = 1_000;
 
     private static final double MILLIS = 1e3;
 
-    /** What is left of a segment; -1 events if they were not counted. */
+    /** The unread range of a segment. The event count is -1 if it was not estimated. */
     private record Left(SegmentRange range, long events) {}
 
     private GroupReport() {}
@@ -80,7 +80,7 @@ final class GroupReport {
                 .takeUntil(sum -> sum[0] >= SAMPLE_BYTES)
                 .last(new long[2])
                 .map(sum -> new Left(range, sum[0] == 0 ? 0 : Math.round((double) sum[1] * range.length() / sum[0])))
-                // It may have been deleted just now.
+                // The segment may have been deleted concurrently.
                 .onErrorReturnItem(new Left(range, -1));
     }
 
@@ -138,7 +138,7 @@ final class GroupReport {
         return reader == null ? json : json.put("reader", reader);
     }
 
-    /** How old the oldest unread event is, as far as that is known. */
+    /** Returns the age of the oldest unread event, or 0 if unknown. */
     private static double secondsBehind(Collection<StreamLag> lags) {
         Instant now = Instant.now();
         return lags.stream()

@@ -28,21 +28,21 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The plan to move a reader group to another place in its streams. It tells what would change, and can be carried out. Streams
- * that were deleted are dropped from the group.
+ * A plan to reset a reader group to another position, which can be previewed before it is executed. Deleted streams are
+ * removed from the group.
  */
 public final class GroupReset {
-    /** The place where each stream stays where it is. */
+    /** The target that keeps each stream at its current position. */
     public static final String CURRENT = "current";
 
     private static final String CUT = "cut:";
 
     /**
-     * What changes for one stream.
+     * The effect of the reset on one stream.
      *
-     * @param unreadBytes what is unread now
-     * @param cut where the group is to begin; empty if the stream was deleted
-     * @param unreadBytesThen what will be unread
+     * @param unreadBytes the unread bytes before the reset
+     * @param cut the new start position, or empty if the stream was deleted
+     * @param unreadBytesThen the unread bytes after the reset
      */
     public record Change(String stream, long unreadBytes, Optional<StreamCut> cut, long unreadBytesThen) {}
 
@@ -56,7 +56,7 @@ public final class GroupReset {
         this.changes = changes;
     }
 
-    /** A group as it is. */
+    /** The current state of a group. */
     private record Present(
             HeadraceClient client,
             ReaderGroupConfiguration settings,
@@ -73,13 +73,13 @@ public final class GroupReset {
                             .map(then -> new Change(stream, lag.bytes(), Optional.of(cut), then)));
         }
 
-        /** Where a stream begins that stays where it is. */
+        /** Returns the start position for a stream that the reset does not move. */
         private Single<StreamCut> kept(String stream, StreamLag lag) {
             if (lag.deleted() == Deleted.FORMER_STREAM) {
                 return cut(stream, "earliest");
             }
             StreamCut known = confirmed.get(stream);
-            return known == null ? cut(stream, "latest") : Single.just(known); // it is sealed and was read to its end
+            return known == null ? cut(stream, "latest") : Single.just(known); // null: sealed and fully read
         }
 
         private Single<StreamCut> cut(String stream, String place) {
@@ -102,10 +102,11 @@ public final class GroupReset {
     }
 
     /**
-     * Makes a plan.
+     * Plans a reset.
      *
-     * @param place as {@link Places} reads it, or {@link #CURRENT}; a cut of one stream leaves the others where they are
-     * @return fails with an {@link IllegalArgumentException} if the place is none in the group's streams
+     * @param place a position in {@link Places} syntax, or {@link #CURRENT}; a stream cut moves only its own stream
+     * @return the plan, or a failure with {@link IllegalArgumentException} if the position is not valid for the group's
+     *     streams
      */
     public static Single<GroupReset> plan(HeadraceClient client, String scope, String name, String place) {
         ReaderGroup group = client.readerGroups(scope).group(name);
@@ -125,8 +126,9 @@ public final class GroupReset {
 
     private static Single<GroupReset> plan(ReaderGroup group, Present present, Optional<String> only, String place) {
         if (only.isPresent() && !present.settings.streams().containsKey(only.get())) {
-            return Single.error(new IllegalArgumentException("the group does not read " + only.get() + ", but "
-                    + String.join(", ", present.settings.streams().keySet())));
+            return Single.error(new IllegalArgumentException(
+                    "reader group does not read stream " + only.get() + "; its streams are "
+                            + String.join(", ", present.settings.streams().keySet())));
         }
         return Flowable.fromIterable(present.lags.keySet())
                 .concatMapSingle(stream ->
@@ -135,25 +137,30 @@ public final class GroupReset {
                 .map(changes -> new GroupReset(group, present.settings, changes));
     }
 
-    /** The streams that it tells of or changes, as {@code scope/stream}. Controller and state of a group may disagree about them. */
+    /**
+     * Returns all streams that the plan reports or changes, as {@code scope/stream}. The controller and the group state
+     * may list different streams.
+     */
     Set<String> streams() {
         Set<String> all = new TreeSet<>(settings.streams().keySet());
         changes.forEach(change -> all.add(change.stream()));
         return all;
     }
 
-    /** What changes, for each stream of the group. */
+    /** Returns the change for each of the group's streams. */
     public List<Change> changes() {
         return List.copyOf(changes);
     }
 
     /**
-     * Does it: all readers end and have to join again. Fails with a {@link ConflictException} if all streams were deleted.
+     * Executes the reset. All readers are stopped and must rejoin. Fails with {@link ConflictException} if all streams
+     * were deleted.
      */
     public Completable carryOut() {
         if (changes.stream().allMatch(change -> change.cut().isEmpty())) {
             return Completable.error(new ConflictException(
-                    "all streams of the group were deleted, so there is nothing left to read: delete the group"));
+                    "cannot reset the reader group because all its streams were deleted; delete the"
+                            + " group instead"));
         }
         ReaderGroupConfiguration next = settings;
         Map<StreamName, StreamCut> cuts = new TreeMap<>(Comparator.comparing(StreamName::toString));

@@ -22,8 +22,8 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * HTTP routes that create, show, reset and delete a reader group. Who reads is in the state that the readers share, so a client is
- * needed.
+ * HTTP routes that create, describe, reset and delete reader groups. They use the client because membership is stored
+ * in the readers' shared state.
  */
 final class GroupRoutes {
     private static final String GROUPS = "/v1/scopes/:scope/readergroups";
@@ -54,7 +54,7 @@ final class GroupRoutes {
                         context, request -> bodies.read(request, body -> reset(request, Body.parse(body.toString())))));
     }
 
-    /** A group holds up retention until it has read, as one that {@code headrace reader-group create} makes. */
+    /** Creates a group that holds back retention of unread events, like {@code headrace reader-group create}. */
     private Future<?> create(RoutingContext context, Body body) {
         body.only(Set.of(NAME, STREAMS));
         String scope = context.pathParam("scope");
@@ -74,7 +74,10 @@ final class GroupRoutes {
                                 .put(STREAMS, new JsonArray(List.copyOf(body.texts(STREAMS))))));
     }
 
-    /** The server asks with its own rights, and what it finds out about a group tells how much is in its streams. */
+    /**
+     * Requires read access to the stream: the gateway queries with its own credentials, and group details reveal stream
+     * sizes.
+     */
     private static void requireToRead(RoutingContext context, String stream) {
         StreamName name = StreamName.of(stream);
         Login.require(context, Permission.read(Resource.servedBy(name.scope(), name.name())));
@@ -93,7 +96,7 @@ final class GroupRoutes {
         return client.readerGroups(context.pathParam("scope")).group(context.pathParam("group"));
     }
 
-    /** Answers with what changes, whether that is done or only asked for. */
+    /** Executes or previews a reset, and responds with the changes. */
     private Future<JsonObject> reset(RoutingContext context, Body body) {
         body.only(Set.of("to", "preview"));
         String scope = context.pathParam("scope");
@@ -130,7 +133,7 @@ final class GroupRoutes {
         }
     }
 
-    /** Answers with the fields that Pravega's classes know. They refuse others. */
+    /** Responds only with the fields of Pravega's model classes, which reject unknown fields. */
     private Future<?> get(RoutingContext context) {
         ReaderGroup group = group(context);
         return Futures.on(loop, group.configuration().flatMap(settings -> group.readers()
@@ -151,7 +154,7 @@ final class GroupRoutes {
         Future<Boolean> done = Futures.on(loop, client.readerGroups(scope).delete(group))
                 .map(deleted -> {
                     if (!deleted) {
-                        throw new ProblemException(404, "there is no reader group " + scope + "/" + group);
+                        throw new ProblemException(404, "reader group " + scope + "/" + group + " does not exist");
                     }
                     return deleted;
                 });

@@ -7,26 +7,31 @@ import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Finds the routing key of an event that is a JSON object: the string or number in the field of a given name. If there is no
- * field {@code a.b}, it is the field {@code b} of the object {@code a}.
+ * Extracts the routing key from a string or number field of a JSON event. The name {@code a.b} selects the field with
+ * that exact name if present, and otherwise field {@code b} of object {@code a}.
  */
 public final class KeyField {
     private final String name;
 
-    /** @param name as it is in the event, or a path with dots */
+    /**
+     * Creates an extractor.
+     *
+     * @param name the field name or a dotted path
+     */
     public KeyField(String name) {
         this.name = name;
     }
 
     /**
-     * The routing key of an event.
+     * Returns the routing key of an event.
      *
-     * @throws IllegalArgumentException if it has none, with a message that continues "line 5"
+     * @throws IllegalArgumentException if the event has no key; the message is meant to follow a subject such as "line
+     *     5"
      */
     public String of(byte[] event) {
         JsonObject json;
         try {
-            // Only for the key: the event itself keeps its bytes, even if they are not valid UTF-8.
+            // Decoded only to find the key. The event is stored unchanged, even if it is not valid UTF-8.
             json = new JsonObject(new String(event, StandardCharsets.UTF_8));
         } catch (DecodeException | ClassCastException e) {
             throw new IllegalArgumentException("is not a JSON object", e);
@@ -49,7 +54,7 @@ public final class KeyField {
         if (value instanceof String || value instanceof Number) {
             return value.toString();
         }
-        String found = value instanceof JsonObject ? "an object" : value instanceof JsonArray ? "a list" : "" + value;
-        throw new IllegalArgumentException("has " + found + " in the field " + name + ", not a string or a number");
+        String found = value instanceof JsonObject ? "an object" : value instanceof JsonArray ? "an array" : "" + value;
+        throw new IllegalArgumentException("has " + found + " in field " + name + ", expected a string or a number");
     }
 }

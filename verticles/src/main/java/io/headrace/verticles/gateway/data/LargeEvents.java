@@ -14,9 +14,9 @@ import io.vertx.core.Future;
 import java.util.function.Function;
 
 /**
- * Fetches large events when there is room for them, because the server could not hold them for all subscribers of a
- * stream at once. The client delivers only pointers to such events. Each event occupies its room until the peer has
- * taken it. Confined to the event loop of the HTTP port.
+ * Fetches large events under a memory budget, because the server cannot hold a copy for every subscriber at once. The
+ * client delivers only pointers to such events. Each event holds its reservation until it has been sent to the peer.
+ * Confined to the gateway's event loop.
  */
 final class LargeEvents {
     private final HeadraceClient client;
@@ -29,12 +29,12 @@ final class LargeEvents {
         this.unsent = unsent;
     }
 
-    /** @param delivery called when there is room for the event; completes when the peer has taken it */
+    /** @param delivery called once capacity is reserved; its future completes when the event has been sent */
     Future<Void> inTurn(Channel peer, Event<byte[]> event, Function<UnsentBytes.Reservation, Future<Void>> delivery) {
         return unsent.send(peer, event.pointer().length(), delivery);
     }
 
-    /** @param form converts the event, on the client's loop */
+    /** @param form converts the event; called on the client's event loop */
     <M> Future<M> fetch(Event<byte[]> event, Function<Event<byte[]>, M> form) {
         EventPointer pointer = event.pointer();
         StreamName stream = SegmentName.parse(pointer.segment())

@@ -12,17 +12,18 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Publishes the lines of a body, each as an event. Blank ones are skipped. */
+/** Publishes each non-blank line of a request body as an event. */
 final class LinesPublishing {
-    /** Lines that are published together: as events, short lines take far more memory than in the body. */
+    /** Number of lines published per batch. Short lines need far more memory as events than in the body. */
     static final int LINES_AT_A_TIME = 1_000;
 
-    /** How to find the routing key of an event. */
+    /** Extracts the routing key from an event. */
     interface Keys {
         /**
-         * The routing key; null if events have none.
+         * Returns the routing key, or null if events are published without keys.
          *
-         * @throws IllegalArgumentException if this one should have it, with a message that continues "line 5"
+         * @throws IllegalArgumentException if a required key is missing; the message is meant to follow a subject such
+         *     as "line 5"
          */
         @Nullable
         String of(byte[] event);
@@ -34,10 +35,10 @@ final class LinesPublishing {
     private final EventLines lines;
     private final Promise<Integer> done = Promise.promise();
 
-    /** The next one to publish; null if there is none. */
+    /** The next line to publish, or null at the end. */
     private byte @Nullable [] line;
 
-    /** Number of events that are durable, with all before them. */
+    /** Number of leading events that are durable. */
     private int stored;
 
     private LinesPublishing(Publisher publisher, StreamName stream, Keys keys, byte[] body) {
@@ -49,7 +50,8 @@ final class LinesPublishing {
     }
 
     /**
-     * Publishes all lines, or none if one of them lacks its routing key. Completes with their number when they are durable.
+     * Publishes all lines, or none if any line lacks its routing key. Completes with the event count once all are
+     * durable.
      */
     static Future<Integer> publish(Publisher publisher, StreamName stream, Keys keys, byte[] body) {
         EventLines lines = EventLines.of(body);
@@ -58,7 +60,7 @@ final class LinesPublishing {
                 var unused = keys.of(line);
             } catch (IllegalArgumentException e) {
                 throw ProblemException.badRequest(
-                        "line " + lines.number() + " " + e.getMessage() + "; no event was stored");
+                        "line " + lines.number() + " " + e.getMessage() + "; no events were stored");
             }
         }
         LinesPublishing publishing = new LinesPublishing(publisher, stream, keys, body);
@@ -70,11 +72,11 @@ final class LinesPublishing {
         try {
             return lines.nextFilled();
         } catch (IOException e) {
-            throw new UncheckedIOException("reading from memory", e);
+            throw new UncheckedIOException("failed to read the in-memory body", e);
         }
     }
 
-    /** Publishes the next lines, and the lines behind them when these are durable. */
+    /** Publishes the next batch of lines, and continues once it is durable. */
     private void publishSome() {
         List<Future<Void>> writes = new ArrayList<>();
         for (byte[] next = line; next != null && writes.size() < LINES_AT_A_TIME; next = line) {
@@ -97,7 +99,8 @@ final class LinesPublishing {
         return stored > 0 && Failures.of(cause) instanceof ProblemException problem
                 ? new ProblemException(
                         problem.status(),
-                        problem.getMessage() + "; the first " + stored + " events are stored, later ones perhaps not")
+                        problem.getMessage() + "; the first " + stored
+                                + " events were stored, but later ones may not have been")
                 : cause;
     }
 }

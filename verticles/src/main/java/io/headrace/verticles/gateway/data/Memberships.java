@@ -17,12 +17,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Keeps the members of reader groups for all WebSockets. Confined to the event loop of the HTTP port. */
+/** Tracks reader group members across all WebSockets. Confined to the gateway's event loop. */
 final class Memberships {
     /** How long a membership outlives its connection. */
     private static final long LEASE_MILLIS = TimeUnit.SECONDS.toMillis(3);
 
-    /** A reader of a group, which has a scope and a name like a stream. */
+    /** Identifies a reader in a group. Groups have scoped names, like streams. */
     record Reader(StreamName group, String name) {}
 
     private final HeadraceClient client;
@@ -30,7 +30,7 @@ final class Memberships {
     private final LargeEvents large;
     private final Map<Reader, SocketMembership> members = new HashMap<>();
 
-    /** When readers left that the group may still have for a moment. */
+    /** Leave times of readers that may briefly remain registered in their group. */
     private final Map<Reader, Long> leftNanos = new HashMap<>();
 
     Memberships(HeadraceClient client, Context context, LargeEvents large) {
@@ -40,22 +40,22 @@ final class Memberships {
     }
 
     /**
-     * Prepares a group for joining. This always waits for an answer of the controller, which limits how fast a peer can
-     * join and leave by turns.
+     * Prepares a group for joining. Always makes a controller round trip, which limits how fast a peer can join and
+     * leave repeatedly.
      *
-     * @param streams what the group reads, if it is to be created when it does not exist
-     * @param takesOver whether a reader of this name may be left over from a server that has ended without telling
+     * @param streams the streams to create the group with if it does not exist
+     * @param takesOver whether to evict a stale reader of the same name left by a crashed server
      */
     Future<Void> prepare(Reader reader, List<StreamName> streams, boolean takesOver) {
         Completable made = streams.isEmpty() ? group(reader).configuration().ignoreElement() : make(reader, streams);
-        // One that is a member here is not left over: it leaves with what it has acknowledged, or stays.
+        // A local member is not stale: it either leaves at its acknowledged position or stays.
         Completable gone = takesOver && !members.containsKey(reader)
                 ? group(reader).readerOffline(reader.name)
                 : Completable.complete();
         return Futures.on(context, made.andThen(gone).toSingleDefault(true)).mapEmpty();
     }
 
-    /** Creates the group; one that reads the same streams will do, whatever its other settings are. */
+    /** Creates the group. Accepts an existing group with the same streams, regardless of its other settings. */
     private Completable make(Reader reader, List<StreamName> streams) {
         ReaderGroupConfiguration wanted =
                 ReaderGroupConfiguration.of(streams.toArray(StreamName[]::new)).withRetention(Retention.BY_CHECKPOINT);
@@ -73,13 +73,12 @@ final class Memberships {
                         : Completable.error(cause));
     }
 
-    /** Joins the group. A member of the same name whose connection is lost leaves first. */
+    /** Joins the group, first removing any disconnected member with the same name. */
     SocketMembership join(
             Reader reader, String id, SocketPeer peer, SocketAccess access, long permits, Runnable whenEnded) {
         SocketMembership before = members.get(reader);
         if (before != null && !before.isLost()) {
-            throw new ProblemException(
-                    409, "the reader " + reader.name + " of the group " + reader.group + " is connected already");
+            throw new ProblemException(409, "reader " + reader.name + " is already connected to group " + reader.group);
         }
         if (before != null) {
             before.leave();
@@ -96,14 +95,14 @@ final class Memberships {
         return member;
     }
 
-    /** Called periodically: ends the memberships of peers that do not acknowledge their events. */
+    /** Removes members that have exceeded the acknowledgement timeout. Called periodically. */
     void tick() {
         long now = System.nanoTime();
         List.copyOf(members.values()).forEach(member -> member.checkAcknowledged(now));
         leftNanos.values().removeIf(left -> now - left > SocketMembership.MAX_RETRY_NANOS);
     }
 
-    /** Called when the connection of a member is lost. */
+    /** Starts the grace period of a member whose connection was lost. */
     void lost(SocketMembership member) {
         member.lost();
         context.owner().setTimer(LEASE_MILLIS, timer -> member.leave());

@@ -10,9 +10,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Checks which web pages may use this server from a browser: its own, and those of the listed origins. Other programs
- * send no origin and are not affected. Without this check any page that somebody opens could publish to a server on
- * their machine.
+ * Restricts browser requests to the server's own origin and the configured origins. Other clients send no Origin header
+ * and are not affected. Without this check, any web page could publish to a server on the visitor's machine.
  */
 final class Origins {
     private final Set<String> allowed;
@@ -35,8 +34,7 @@ final class Origins {
         } else if (allowed.contains(origin)) {
             cors.handle(context);
         } else {
-            throw new ProblemException(
-                    403, "pages of " + origin + " may not use this server: see the setting http-origins");
+            throw new ProblemException(403, "origin " + origin + " is not allowed; add it to the http-origins setting");
         }
     }
 

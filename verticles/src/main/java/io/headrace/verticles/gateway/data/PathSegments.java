@@ -6,9 +6,9 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.regex.Pattern;
 
 /**
- * Checks that each segment of a path is a name. Clients, proxies and the router resolve {@code .} and {@code ..}, and
- * ignore an empty segment. So a request about the key {@code ..} would become one about its table, which may be to
- * delete it. What is left of such a request ends with a slash.
+ * Rejects paths with empty, {@code .} or {@code ..} segments. Clients, proxies and the router normalize these away, so
+ * a request to delete the key {@code ..} could delete the table instead. A path that has already been normalized this
+ * way ends with a slash.
  */
 final class PathSegments {
     private static final Pattern RESOLVED = Pattern.compile("(.*/)?(\\.|%2e){0,2}(/.*)?", Pattern.CASE_INSENSITIVE);
@@ -18,9 +18,9 @@ final class PathSegments {
     static void check(RoutingContext context) {
         String path = context.request().path();
         if (RESOLVED.matcher(path.substring(1)).matches()) {
-            throw ProblemException.badRequest("a part of the path " + path
-                    + " is empty, \".\" or \"..\": nothing has such a name, and a key of a table can be a parameter, as in"
-                    + " .../entry?key=..");
+            throw ProblemException.badRequest("path " + path
+                    + " must not contain an empty, \".\" or \"..\" segment; pass such a table key as a query"
+                    + " parameter, as in .../entry?key=..");
         }
         context.next();
     }

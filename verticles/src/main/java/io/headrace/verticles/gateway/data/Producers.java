@@ -23,27 +23,24 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows the owner and the writer of each producer. The owner is the connection that was the last to begin publishing
- * for it, until that connection ends. The writer is closed when it was not used for a while, because the streams
- * themselves remember what has been stored. Confined to the event loop of the HTTP port.
+ * Tracks the owner and writer of each producer. The connection that most recently started publishing for a producer
+ * owns it until that connection closes. Idle writers can be closed because the stream itself records the stored
+ * sequence numbers. Confined to the gateway's event loop.
  */
 final class Producers {
-    /**
-     * Above this number, the least recently used producer is forgotten. What it has stored is found out anew when it
-     * comes back.
-     */
+    /** Above this limit, the least recently used producer is evicted. Its sequence number is reloaded on next use. */
     private static final int MAX_OPEN = 10_000;
 
-    /** Number of calls of {@link #tick} before an unused writer is closed. */
+    /** Number of {@link #tick} calls before an idle writer is closed. */
     private static final int IDLE_TICKS = 3;
 
     private static final long UNKNOWN = -1;
 
-    /** A producer of a stream. */
+    /** Identifies a producer on a stream. */
     record Name(StreamName stream, String producer) {
         ProblemException takenOver() {
             return new ProblemException(
-                    409, "another connection has taken over the producer " + producer + " of " + stream);
+                    409, "producer " + producer + " on stream " + stream + " was taken over by another connection");
         }
     }
 
@@ -54,18 +51,15 @@ final class Producers {
     }
 
     private static final class Open {
-        /** Null while it is not used. */
+        /** Null while the producer is idle. */
         @Nullable
         NumberedWriter<byte[]> writer;
 
-        /** Null when its connection has ended. */
+        /** Null after the owning connection has closed. */
         @Nullable
         Owner owner;
 
-        /**
-         * The highest number that the owner knows to be stored or has tried to store; {@link #UNKNOWN} before it knows
-         * one.
-         */
+        /** The highest sequence number that the owner has seen stored or has submitted; initially {@link #UNKNOWN}. */
         long last = UNKNOWN;
 
         int inFlight;
@@ -92,7 +86,7 @@ final class Producers {
         this.options = WriterOptions.defaults().withMaxBytesInFlight(2 * maxBytesInFlight);
     }
 
-    /** Finds the last stored number of a producer, and makes {@code owner} its owner. */
+    /** Assigns a producer to {@code owner} and returns its last stored sequence number. */
     Future<Long> last(Name name, Owner owner) {
         Open used = open(name, owner);
         return use(name, used, NumberedWriter::last).map(last -> {
@@ -103,7 +97,7 @@ final class Producers {
         });
     }
 
-    /** Publishes an event. The result is true when it is durable, or false if it was stored before. */
+    /** Publishes an event. Completes with true once it is durable, or with false if it is a duplicate. */
     Future<Boolean> publish(Name name, Owner owner, long sequence, @Nullable String key, byte[] event) {
         Open used = open(name, owner);
         boolean isFirstTime = used.last != UNKNOWN && sequence > used.last;
@@ -121,7 +115,7 @@ final class Producers {
                     if (isNew || !isFirstTime) {
                         return Future.succeededFuture(isNew);
                     }
-                    // Another connection has stored this number, through another node.
+                    // A connection on another node has stored this sequence number.
                     owner.lost(name);
                     return Future.failedFuture(name.takenOver());
                 });
@@ -154,7 +148,7 @@ final class Producers {
         Open known = open.get(name);
         if (known == null) {
             if (open.size() >= MAX_OPEN && !forgetEldest()) {
-                throw new ProblemException(429, "the limit of " + MAX_OPEN + " producers is reached: try again later");
+                throw new ProblemException(429, "limit of " + MAX_OPEN + " producers reached; retry later");
             }
             known = new Open();
             open.put(name, known);
@@ -164,7 +158,7 @@ final class Producers {
                 known.owner.lost(name);
             }
             if (known.inFlight == 0) {
-                // It would fail if the stream was made anew, and knows nothing of what another node has written.
+                // The cached writer may be stale if the stream was recreated or another node has written to it.
                 known.closeWriter();
             }
             known.owner = owner;
@@ -178,7 +172,9 @@ final class Producers {
         used.ticksUnused = 0;
     }
 
-    /** Drops the writer, which accepts nothing more after most failures. The next one finds out what is stored. */
+    /**
+     * Discards the writer, which is unusable after most failures. Its replacement reloads the stored sequence number.
+     */
     private static void failed(Name name, Open used, NumberedWriter<byte[]> writer, Throwable failure) {
         if (failure instanceof OutOfSequenceException
                 || failure instanceof OverloadedException
@@ -188,16 +184,16 @@ final class Producers {
         }
         used.writer = null;
         if (failure instanceof NotFoundException) {
-            // In the next stream of this name the numbers begin again.
+            // Sequence numbers restart if the stream is recreated.
             used.last = UNKNOWN;
         } else if (failure instanceof ConflictException && used.owner != null) {
-            // The producer was taken over at another node.
+            // The producer was taken over on another node.
             used.owner.lost(name);
             used.owner = null;
         }
     }
 
-    /** Releases the producers of a connection that has ended. */
+    /** Releases the producers of a closed connection. */
     void left(Owner owner, Collection<Name> names) {
         for (Name name : names) {
             Open known = open.get(name);
@@ -207,7 +203,7 @@ final class Producers {
         }
     }
 
-    /** Called periodically: closes writers that were not used for a while. */
+    /** Closes idle writers. Called periodically. */
     void tick() {
         open.values().removeIf(candidate -> {
             if (candidate.inFlight > 0 || candidate.ticksUnused++ < IDLE_TICKS) {
@@ -218,7 +214,7 @@ final class Producers {
         });
     }
 
-    /** Forgets the least recently used producer that has nothing in flight. Returns false if there is none. */
+    /** Evicts the least recently used producer with no calls in flight. Returns false if all producers are busy. */
     private boolean forgetEldest() {
         for (Iterator<Open> all = open.values().iterator(); all.hasNext(); ) {
             Open candidate = all.next();

@@ -19,12 +19,11 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes for all connections, with one writer for each stream. A writer for each connection would leave something
- * behind in every segment, for every request. Events of one connection keep their order. Confined to the event loop of
- * the HTTP port.
+ * Publishes events for all connections, using one writer per stream. Per-connection writers would leave writer state in
+ * every segment for every request. Events from one connection keep their order. Confined to the gateway's event loop.
  */
 final class Publisher {
-    /** Approximate memory of an event beside its bytes: objects on its way, and its answer. */
+    /** Approximate memory overhead per event, for intermediate objects and the response. */
     static final int EVENT_OVERHEAD = 512;
 
     /** Above this number, the least recently used writers are closed. */
@@ -44,17 +43,17 @@ final class Publisher {
     private final WriterOptions options;
     private final Map<StreamName, Open> writers = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** @param maxBytesInFlight bound on what is published at a time, over all streams */
+    /** @param maxBytesInFlight the limit on in-flight bytes across all streams */
     Publisher(HeadraceClient client, Context context, long maxBytesInFlight) {
         this.client = client;
         this.context = context;
-        // The writer counts events with their headers, so they are larger to it than they were as messages.
+        // Leave headroom, because the writer also counts event headers.
         this.options = WriterOptions.defaults()
                 .withMaxBytesInFlight(2 * maxBytesInFlight)
                 .withDeadline(ResponseDeadline.CALLS);
     }
 
-    /** Completes, on the event loop, when the event is durable. */
+    /** Publishes an event. The future completes on the event loop once the event is durable. */
     Future<Void> publish(StreamName stream, @Nullable String key, byte[] event) {
         Open used =
                 writers.computeIfAbsent(stream, name -> new Open(client.writer(name, Serializers.bytes(), options)));
@@ -65,7 +64,7 @@ final class Publisher {
                 .onComplete(done -> used.inFlight--)
                 .onFailure(failure -> {
                     if (!(failure instanceof OverloadedException)) {
-                        // A writer that has lost an event accepts no others, so the next event gets a new writer.
+                        // A writer rejects all events after a failed write, so replace it.
                         writers.remove(stream, used);
                     }
                 });
@@ -76,12 +75,12 @@ final class Publisher {
         return Futures.on(context, forTransactions(stream, lease).begin());
     }
 
-    /** Goes on with a transaction that was begun on another connection. */
+    /** Resumes a transaction started on another connection. */
     Future<Transaction<byte[]>> resume(StreamName stream, UUID transaction, Duration lease) {
         return Futures.on(context, forTransactions(stream, lease).resume(transaction));
     }
 
-    /** Asks for the present status of a transaction. */
+    /** Returns the current status of a transaction. */
     Future<Transaction.Status> status(StreamName stream, UUID transaction) {
         return Futures.on(
                 context,
@@ -95,8 +94,8 @@ final class Publisher {
     }
 
     /**
-     * Closes the least recently used writers above the limit. One with events in flight stays: the next event with the
-     * same key would go to another writer, and could overtake them.
+     * Closes the least recently used writers above the limit. Writers with events in flight are kept, because a new
+     * writer could reorder events with the same key.
      */
     private void closeEldest() {
         for (Iterator<Open> all = writers.values().iterator(); writers.size() > MAX_WRITERS && all.hasNext(); ) {

@@ -12,19 +12,19 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.RoutingContext;
 import java.util.function.Function;
 
-/** Reads request bodies, each when there is room for it. */
+/** Reads request bodies under a memory budget. */
 final class RequestBody {
     private static final int BODY_MILLIS = 10_000;
 
     /**
-     * Added to the time that storing an event may take, this is below the idle timeout of a connection, so that the
-     * peer gets an answer.
+     * This timeout plus the write deadline must stay below the connection idle timeout, so that the peer receives a
+     * response.
      */
     private static final int ROOM_MILLIS = 20_000;
 
     private final ByteBudget budget;
 
-    /** Room for bodies that are still arriving, so that slow senders hold up only other requests with a body. */
+    /** Separate budget for partially received bodies, so that slow senders delay only other requests with a body. */
     private final ByteBudget arriving;
 
     private final int maxBytes;
@@ -36,8 +36,8 @@ final class RequestBody {
     }
 
     /**
-     * @param bodyMillis how long a body may take to arrive when there is room for it
-     * @param roomMillis how long a request waits for that room, and then again until its body can be handled
+     * @param bodyMillis the timeout for receiving a body once capacity is reserved
+     * @param roomMillis the timeout for each of the two reservations: to receive the body and to process it
      */
     RequestBody(ByteBudget budget, int maxBytes, long bodyMillis, long roomMillis) {
         this.budget = budget;
@@ -47,15 +47,12 @@ final class RequestBody {
         this.roomMillis = roomMillis;
     }
 
-    /** Reserves room for the body of a request, reads it, and releases the room when it has been dealt with. */
+    /** Reserves capacity for a request body, reads the body, and releases the capacity when the handler completes. */
     <T> Future<T> read(RoutingContext context, Function<Buffer, Future<T>> handler) {
         return read(context, 1, handler);
     }
 
-    /**
-     * @param events maximum number that the handler has in flight at a time; no body has more than one for each two
-     *     bytes
-     */
+    /** @param events the maximum number of events that the handler keeps in flight; capped at one per two body bytes */
     <T> Future<T> read(RoutingContext context, int events, Function<Buffer, Future<T>> handler) {
         int length = length(context.request());
         long room = length + (long) Math.min(events, length / 2 + 1) * Publisher.EVENT_OVERHEAD;
@@ -75,13 +72,13 @@ final class RequestBody {
         from.reserve(room, granted);
         if (!reserved.future().isComplete()) {
             long timer = context.vertx().setTimer(roomMillis, id -> {
-                // The body is discarded if it still arrives.
+                // Discard the body if it arrives later.
                 context.response().putHeader("Connection", "close");
                 context.request().resume();
                 from.cancel(room, granted);
-                reserved.fail(new ProblemException(503, "the server is busy: try again later"));
+                reserved.fail(new ProblemException(503, "server is busy; retry later"));
             });
-            // A timer that is left would keep the request in memory, and the body with it.
+            // A pending timer would keep the request and its body in memory.
             reserved.future().onComplete(done -> context.vertx().cancelTimer(timer));
             stopReading(context, reserved.future());
         }
@@ -89,12 +86,12 @@ final class RequestBody {
     }
 
     /**
-     * Stops reading from the socket until there is room. Vert.x would still read some hundred KiB of a paused request.
+     * Disables socket reads until capacity is available. Vert.x would otherwise read several hundred KiB of a paused
+     * request.
      *
-     * <p>Vert.x itself stops reading when more requests have arrived behind this one, and resumes when it has handled
-     * them. Then the socket is left alone: if reading were resumed here, Vert.x would not stop again, however much
-     * arrived. Whether Vert.x has stopped is known only when it has handled what was just read, hence the check in
-     * another turn.
+     * <p>Vert.x disables reads itself while pipelined requests are queued, and resumes after handling them. In that
+     * case the socket is left alone: if reads were re-enabled here, Vert.x would never disable them again. The check
+     * runs in a later task because Vert.x decides only after processing the data just read.
      */
     private static void stopReading(RoutingContext context, Future<Void> room) {
         ChannelConfig socket = Channels.of(context.request().connection()).config();
@@ -109,34 +106,35 @@ final class RequestBody {
     private int length(HttpServerRequest request) {
         String encoding = request.getHeader("Content-Encoding");
         if (encoding != null && !encoding.equalsIgnoreCase("identity")) {
-            // It would be stored like this, and nobody could tell.
-            throw new ProblemException(415, "the body is encoded as " + encoding + ": send it as it is");
+            // The body would be stored encoded, with no record of its encoding.
+            throw new ProblemException(
+                    415, "unsupported Content-Encoding " + encoding + "; send the body uncompressed");
         }
         String header = request.getHeader("Content-Length");
         if (header == null) {
-            throw new ProblemException(411, "the header Content-Length is required");
+            throw new ProblemException(411, "missing Content-Length header");
         }
         long length = Long.parseLong(header);
         if (length > maxBytes) {
-            throw new ProblemException(413, "a body can have at most " + maxBytes + " bytes here");
+            throw new ProblemException(413, "request body must be at most " + maxBytes + " bytes, got " + length);
         }
         return (int) length;
     }
 
-    /** Reads the body, which must arrive in time because it occupies room. */
+    /** Reads the body with a timeout, because it holds a reservation. */
     private Future<Buffer> body(RoutingContext context) {
         if (context.response().closed()) {
-            return Future.failedFuture(ProblemException.badRequest("the connection has ended"));
+            return Future.failedFuture(ProblemException.badRequest("connection was closed"));
         }
         Promise<Buffer> body = Promise.promise();
         long timer = context.vertx().setTimer(bodyMillis, id -> {
             if (!body.future().isComplete()) {
-                // What comes of it later would be taken for the next request.
+                // Late body bytes would be parsed as the next request.
                 context.response().putHeader("Connection", "close");
                 context.addEndHandler(answered -> {
                     var unused = context.request().connection().close();
                 });
-                body.fail(new ProblemException(408, "the body did not arrive in time"));
+                body.fail(new ProblemException(408, "timed out reading the request body"));
             }
         });
         context.request().body().onComplete(done -> {
@@ -144,7 +142,7 @@ final class RequestBody {
             if (done.succeeded()) {
                 body.tryComplete(done.result());
             } else {
-                body.tryFail(ProblemException.badRequest("the body ended early"));
+                body.tryFail(ProblemException.badRequest("request body is incomplete"));
             }
         });
         if ("100-continue".equalsIgnoreCase(context.request().getHeader("Expect"))) {

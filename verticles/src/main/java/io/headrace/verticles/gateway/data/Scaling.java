@@ -13,26 +13,27 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Scales a stream by hand. */
+/** Scales a stream manually. */
 public final class Scaling {
     private Scaling() {}
 
     /**
-     * Gives a stream this number of segments, with equal parts of the keys; completes when they take data.
+     * Scales a stream to the given number of segments with equal key ranges. Completes when the new segments accept
+     * writes.
      *
-     * @return fails with an {@link IllegalArgumentException} if the settings of the stream ask for more, and with a {@link
-     *     io.headrace.client.ConflictException} if it is scaling already
+     * @return a completable that fails with {@link IllegalArgumentException} if the scaling policy requires more
+     *     segments, or with {@link io.headrace.client.ConflictException} if the stream is already scaling
      */
     public static Completable scale(Administration administration, StreamName stream, int segments) {
         return administration.configuration(stream).flatMapCompletable(settings -> {
             if (settings.scaling() instanceof ScalingPolicy.Fixed) {
-                // An update scales the stream as well, and keeps its settings true.
+                // Updating the policy also scales the stream, and keeps the configuration consistent.
                 return administration.updateStream(stream, settings.withScaling(new ScalingPolicy.Fixed(segments)));
             }
             int least = settings.scaling().minSegments();
             if (segments < least) {
-                throw new IllegalArgumentException("the stream " + stream + " is to have at least " + least
-                        + " segments by its settings: change them before");
+                throw new IllegalArgumentException("scaling policy of stream " + stream + " requires at least " + least
+                        + " segments, got " + segments + "; update the policy first");
             }
             return replace(administration, stream, segments);
         });
@@ -44,7 +45,7 @@ public final class Scaling {
                 .toList();
         return administration.currentSegments(stream).flatMapCompletable(present -> {
             if (present.isEmpty()) {
-                throw new SealedException("the stream " + stream + " is sealed");
+                throw new SealedException("stream " + stream + " is sealed");
             }
             Set<Long> current = present.stream().map(StreamSegment::id).collect(Collectors.toSet());
             return administration.scale(stream, current, ranges);

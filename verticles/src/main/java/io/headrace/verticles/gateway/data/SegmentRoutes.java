@@ -23,8 +23,8 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * HTTP routes for the size of a stream with the range of routing keys of each current segment, and for how much was written to
- * its segments over time.
+ * HTTP routes that report a stream's size, the key ranges of its current segments, and bytes written per segment over
+ * time.
  */
 final class SegmentRoutes {
     static final String SEGMENTS = "/v1/scopes/:scope/streams/:stream/segments";
@@ -33,7 +33,7 @@ final class SegmentRoutes {
 
     private static final String STEP = "60";
 
-    /** Milliseconds far in the future. */
+    /** Upper bound for numeric parameters; far in the future as a millisecond timestamp. */
     private static final long MAX_NUMBER = 1L << 50;
 
     private final HeadraceClient client;
@@ -73,9 +73,10 @@ final class SegmentRoutes {
                 return number;
             }
         } catch (NumberFormatException e) {
-            // Refused below.
+            // Rejected below.
         }
-        throw ProblemException.badField(name, "must be a whole number, not \"" + text + "\"");
+        throw ProblemException.badField(
+                name, "must be an integer between 0 and " + MAX_NUMBER + ", got \"" + text + "\"");
     }
 
     private void answer(RoutingContext context, Function<StreamName, Single<JsonObject>> question) {
@@ -91,7 +92,7 @@ final class SegmentRoutes {
                 .onFailure(cause -> context.fail(Failures.of(cause)));
     }
 
-    /** @param ranges everything in the stream; a segment that was created after they were asked for is missing */
+    /** @param ranges the stream's segment ranges; excludes segments created after the ranges were fetched */
     private static JsonObject json(List<StreamSegment> current, List<SegmentRange> ranges) {
         Map<Long, SegmentRange> byId = new TreeMap<>();
         ranges.forEach(range -> byId.put(range.segmentId(), range));

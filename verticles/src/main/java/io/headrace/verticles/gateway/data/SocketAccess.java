@@ -18,7 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What the peer of one WebSocket may ask for. When he loses a permission that he has used, the connection ends. */
+/** Authorizes the messages of one WebSocket. The connection is closed when a permission that it has used is revoked. */
 final class SocketAccess {
     private final Login login;
     private final Principal principal;
@@ -27,7 +27,7 @@ final class SocketAccess {
     private final Map<Permission, Runnable> used = new HashMap<>();
     private boolean isClosed;
 
-    /** @param whenLost called at most once for each permission */
+    /** @param whenLost called on revocation, at most once per permission */
     SocketAccess(Login login, Principal principal, Origin from, Runnable whenLost) {
         this.login = login;
         this.principal = principal;
@@ -35,14 +35,14 @@ final class SocketAccess {
         this.whenLost = whenLost;
     }
 
-    /** @throws ProblemException if the peer may not ask that */
+    /** @throws ProblemException if the peer lacks a required permission */
     void check(SocketMessage message) {
         needs(message).forEach(needed -> check(message.op(), needed));
     }
 
     private List<Permission> needs(SocketMessage message) {
         return switch (message.op()) {
-            // Events of a transaction go where it was begun or resumed, on this connection.
+            // The transaction's stream was authorized when this connection began or resumed the transaction.
             case PUBLISH -> message.hasTransaction() ? List.of() : List.of(update(stream(message.stream())));
             case PRODUCER, BEGIN, RESUME -> List.of(update(stream(message.stream())));
             case SUBSCRIBE, STATUS -> List.of(read(stream(message.stream())));
@@ -59,9 +59,9 @@ final class SocketAccess {
     }
 
     /**
-     * Checks that the peer may read a stream of a reader group.
+     * Checks that the peer may read one of a reader group's streams.
      *
-     * @throws ProblemException if he may not
+     * @throws ProblemException if access is denied
      */
     void checkStreamOfGroup(StreamName stream) {
         check(SocketOp.JOIN, read(stream(stream)));

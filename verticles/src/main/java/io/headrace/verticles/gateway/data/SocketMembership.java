@@ -27,29 +27,32 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * A member of a reader group on behalf of a WebSocket; to other members it is an ordinary one. An event counts as read
- * when the peer has acknowledged it: another member would go on behind that. The membership outlives a lost connection
- * for a moment. If the peer comes back under the same name by then, no segment has to change hands.
+ * Acts as a regular reader group member on behalf of a WebSocket. An event counts as read once the peer acknowledges
+ * it, and another member would resume after that event. The membership briefly outlives a lost connection, so no
+ * segments are reassigned if the peer reconnects in time under the same name.
  */
 final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery> {
-    /** Number of unacknowledged events at which no more are sent. */
+    /** Delivery pauses at this number of unacknowledged events. */
     private static final int MAX_UNACKNOWLEDGED = 1_000;
 
-    /** Length of their positions at which no more are sent. A position names all segments that the member has. */
+    /**
+     * Delivery pauses when the unacknowledged positions reach this total length. Each position lists all of the
+     * member's segments.
+     */
     private static final int MAX_UNACKNOWLEDGED_CHARACTERS = 1 << 20;
 
-    /** How long an event may stay unacknowledged. The next checkpoint waits for it, and all members for the checkpoint. */
+    /** Acknowledgement timeout. An unacknowledged event blocks the next checkpoint, and therefore all members. */
     private static final long MAX_UNACKNOWLEDGED_MINUTES = 5;
 
     private static final long RETRY_MILLIS = 50;
 
-    /** How long a former reader of the same name may take to leave the group. */
+    /** How long to wait for a previous reader with the same name to leave the group. */
     static final long MAX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** An event as it is sent, with its stream, and its position as text. */
+    /** An encoded event with its stream name and serialized position. */
     record Delivery(SocketFrame frame, String stream, String place) {}
 
-    /** What is remembered of an event until it is acknowledged. */
+    /** The position and send time of an unacknowledged event. */
     private record Sent(String place, long nanos) {}
 
     private final String id;
@@ -65,7 +68,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
     /** Streams that have passed {@link #checkStream}. */
     private final Set<String> checked = new HashSet<>();
 
-    /** Length of the positions in {@link #unacknowledged}. */
+    /** Total length of the positions in {@link #unacknowledged}. */
     private long unacknowledgedCharacters;
 
     private EventFlow<Delivery> flow;
@@ -75,9 +78,9 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
     private boolean isOver;
 
     /**
-     * @param checkStream throws a {@link ProblemException} if the peer may not read a stream
-     * @param events makes the events of the member, given the positions that are acknowledged
-     * @param whenEnded called once, when the membership has ended
+     * @param checkStream throws {@link ProblemException} if the peer may not read a stream
+     * @param events creates the member's event flow from a flow of acknowledged positions
+     * @param whenEnded called once when the membership ends
      */
     SocketMembership(
             String id,
@@ -111,7 +114,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
         return new Delivery(peer.format().frame(message, event.value()), stream, place);
     }
 
-    /** Joins the group, with retries while a former reader of the same name is about to leave it. */
+    /** Joins the group, retrying while a previous reader with the same name is still leaving. */
     void join(long firstPermits, boolean isLeaving) {
         permits = firstPermits;
         retryUntilNanos = System.nanoTime() + (isLeaving ? MAX_RETRY_NANOS : 0);
@@ -132,11 +135,10 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
         flow.pump();
     }
 
-    /** Marks everything up to an event as read. */
+    /** Acknowledges all events up to and including the given position. */
     void acknowledge(String place) {
         if (unacknowledged.stream().noneMatch(sent -> sent.place.equals(place))) {
-            throw ProblemException.badField(
-                    EventJson.POSITION, "must be that of an event that was delivered and is not acknowledged yet");
+            throw ProblemException.badField(EventJson.POSITION, "must identify a delivered, unacknowledged event");
         }
         Sent last;
         do {
@@ -147,7 +149,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
         flow.pump();
     }
 
-    /** Ends the membership if its oldest unacknowledged event was sent too long before {@code nowNanos}. */
+    /** Ends the membership if the oldest unacknowledged event has timed out as of {@code nowNanos}. */
     void checkAcknowledged(long nowNanos) {
         Sent oldest = unacknowledged.peek();
         if (oldest != null && nowNanos - oldest.nanos > TimeUnit.MINUTES.toNanos(MAX_UNACKNOWLEDGED_MINUTES)) {
@@ -156,12 +158,12 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
                     id,
                     new ProblemException(
                             408,
-                            "the reader has left its group, because it did not acknowledge an event within "
-                                    + MAX_UNACKNOWLEDGED_MINUTES + " minutes: join again"));
+                            "reader was removed from its group because it did not acknowledge an event" + " within "
+                                    + MAX_UNACKNOWLEDGED_MINUTES + " minutes; join again"));
         }
     }
 
-    /** The connection is lost. */
+    /** Marks the connection as lost. */
     void lost() {
         isLost = true;
     }
@@ -170,7 +172,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
         return isLost;
     }
 
-    /** Leaves the group. Others go on behind the last event that was acknowledged. */
+    /** Leaves the group. Other members resume after the last acknowledged event. */
     void leave() {
         if (!isOver) {
             isOver = true;
@@ -207,7 +209,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
         if (isLost) {
             return Future.succeededFuture();
         }
-        // The server reads with its own rights, and whatever the group's state says, which every member may write.
+        // Authorize each stream: the gateway reads with its own credentials, and any member can modify the group state.
         if (checked.add(delivery.stream)) {
             try {
                 checkStream.accept(StreamName.of(delivery.stream));
@@ -245,8 +247,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
 
     private static Throwable explained(Throwable cause) {
         return cause instanceof TruncatedException
-                ? new ProblemException(
-                        410, cause.getMessage() + ": join again to continue with the oldest events that are left")
+                ? new ProblemException(410, cause.getMessage() + "; join again to resume at the oldest available event")
                 : cause;
     }
 }

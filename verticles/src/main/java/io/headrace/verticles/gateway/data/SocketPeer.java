@@ -7,38 +7,38 @@ import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 
-/** A WebSocket, as seen by the classes that carry out its requests. */
+/** The view of a WebSocket connection used by its request handlers. */
 interface SocketPeer {
-    /** What a call to the controller counts, so that a connection has some dozens in flight at most. */
+    /** In-flight bytes charged per controller call, which limits a connection to a few dozen concurrent calls. */
     long CALL_BYTES = 16 << 10;
 
     SocketFormat format();
 
     Channel channel();
 
-    /** Size of a batch for one subscription: the more subscriptions the peer has, the smaller. */
+    /** Returns the batch size per subscription, which shrinks as the peer adds subscriptions. */
     int batchBytes();
 
-    /** Whether it takes less than it is sent. */
+    /** Returns whether the write queue is full. */
     boolean isFull();
 
-    /** Sends a frame. Completes when the socket has taken all of it, or never will. */
+    /** Sends a frame. The future completes when the socket write succeeds or fails. */
     Future<Void> send(SocketFrame frame);
 
     default void answer(JsonObject message) {
         var unused = send(format().frame(message));
     }
 
-    /** Answers a message with an error. */
+    /** Responds to a message with an error. */
     void failed(String id, Throwable cause);
 
-    /** Adds to the published bytes in flight; negative when they no longer are. */
+    /** Adjusts the number of published bytes in flight. A negative value releases bytes. */
     void addInFlight(long bytes);
 
-    /** Notes whether a message waits for room that all connections share. No more messages are handled meanwhile. */
+    /** Sets whether a message is waiting for the shared budget. Message handling is suspended while it waits. */
     void waitsForRoom(boolean waits);
 
-    /** Counts a call to the controller like something published, until it is answered. */
+    /** Counts a controller call as in-flight bytes until it completes. */
     default <T> Future<T> countCall(Future<T> answer) {
         addInFlight(CALL_BYTES);
         return answer.onComplete(done -> addInFlight(-CALL_BYTES));

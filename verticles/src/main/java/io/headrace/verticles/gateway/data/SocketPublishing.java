@@ -16,9 +16,9 @@ import java.util.UUID;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Publishes the events of one WebSocket: plain, numbered by a producer, or in transactions. */
+/** Publishes the plain, producer-sequenced and transactional events of one WebSocket. */
 final class SocketPublishing implements Producers.Owner {
-    /** Producers that one connection may publish for. */
+    /** Maximum number of producers per connection. */
     private static final int MAX_PRODUCERS = 64;
 
     private final SocketPeer peer;
@@ -44,7 +44,7 @@ final class SocketPublishing implements Producers.Owner {
         return transactions;
     }
 
-    /** @param bytes of the message */
+    /** @param bytes the message size */
     void publish(String id, SocketMessage message, int bytes) {
         String key = message.key();
         byte[] event = message.event();
@@ -75,7 +75,7 @@ final class SocketPublishing implements Producers.Owner {
         });
     }
 
-    /** Commits or aborts a transaction, after those of its events that still wait for room. */
+    /** Commits or aborts a transaction, after any of its events that are still waiting for capacity. */
     void end(String id, SocketMessage message, int bytes) {
         UUID transaction = message.transaction();
         transactions.check(transaction);
@@ -87,7 +87,7 @@ final class SocketPublishing implements Producers.Owner {
                         : transactions.abort(id, transaction));
     }
 
-    /** Publishes when there is room, in order of arrival, and answers when the event is durable. */
+    /** Publishes in arrival order once capacity is available, and responds when the event is durable. */
     private void store(String id, int messageBytes, Supplier<Future<JsonObject>> publishing) {
         int bytes = messageBytes + Publisher.EVENT_OVERHEAD;
         peer.addInFlight(bytes);
@@ -114,7 +114,7 @@ final class SocketPublishing implements Producers.Owner {
         }
     }
 
-    /** Answers with the number of the last event that is stored. */
+    /** Responds with the producer's last stored sequence number. */
     void producer(String id, SocketMessage message) {
         Name name = claim(new Name(message.stream(), message.producer()));
         peer.countCall(begun(() -> producers.last(name, this).map(last -> SocketMessage.answer("producer", id)
@@ -139,7 +139,7 @@ final class SocketPublishing implements Producers.Owner {
         lost.add(name);
     }
 
-    /** The connection has ended. */
+    /** Releases transactions and producers after the connection has closed. */
     void close() {
         transactions.close();
         producers.left(this, claimed);

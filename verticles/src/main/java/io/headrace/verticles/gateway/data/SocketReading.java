@@ -25,7 +25,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Manages the subscriptions of one WebSocket, and its memberships in reader groups. */
+/** Manages the subscriptions and reader group memberships of one WebSocket. */
 final class SocketReading {
     private final SocketPeer peer;
     private final Context context;
@@ -35,11 +35,11 @@ final class SocketReading {
     private final int maxSubscriptions;
     private final SocketAccess access;
 
-    // By the ids that the peer has given them.
+    // Keyed by peer-assigned ID.
     private final Map<String, EventFlow<SocketFrame>> subscriptions = new HashMap<>();
     private final Map<String, SocketMembership> members = new HashMap<>();
 
-    /** Ids of memberships that are being prepared. */
+    /** IDs of joins in progress. */
     private final Set<String> joining = new HashSet<>();
 
     private boolean isClosed;
@@ -69,7 +69,7 @@ final class SocketReading {
                 new EventFlow<>(context, large, event -> frame(peer.format(), id, event), new Delivery(id));
         flow.permit(message.permits());
         subscriptions.put(id, flow);
-        // Counted until it is answered, even if the peer unsubscribes before that and uses the id again.
+        // The call stays counted until it completes, even if the peer unsubscribes and reuses the ID.
         peer.countCall(Futures.on(context, Places.find(client, stream, from)))
                 .onSuccess(start -> {
                     if (subscriptions.get(id) == flow) {
@@ -99,7 +99,8 @@ final class SocketReading {
 
     private void checkFree(String id) {
         if (subscriptions.containsKey(id) || members.containsKey(id) || joining.contains(id)) {
-            throw ProblemException.badField("id", "\"" + id + "\" has a subscription already: unsubscribe first");
+            throw ProblemException.badField(
+                    "id", "\"" + id + "\" is already used by a subscription; unsubscribe first");
         }
         if (count() >= maxSubscriptions) {
             throw new ProblemException(
@@ -107,18 +108,18 @@ final class SocketReading {
         }
     }
 
-    /** Number of subscriptions and memberships, including those that are being prepared. */
+    /** Returns the number of subscriptions and memberships, including joins in progress. */
     int count() {
         return subscriptions.size() + members.size() + joining.size();
     }
 
-    /** Becomes a member of a reader group. */
+    /** Joins a reader group. */
     void join(String id, SocketMessage message) {
         checkFree(id);
         long permits = message.permits();
         String name = message.reader();
         Reader reader = new Reader(message.group(), name == null ? "socket-" + UUID.randomUUID() : name);
-        // The group may exist already, and read other streams.
+        // The group may already exist with different streams.
         Future<Void> preparing = memberships
                 .prepare(reader, message.streams(), message.takesOver())
                 .compose(prepared -> Futures.on(
@@ -181,18 +182,18 @@ final class SocketReading {
     private SocketMembership member(String id) {
         @Nullable SocketMembership member = members.get(id);
         if (member == null) {
-            throw ProblemException.badField("id", "\"" + id + "\" has no subscription on this connection");
+            throw ProblemException.badField("id", "\"" + id + "\" does not match any subscription on this connection");
         }
         return member;
     }
 
-    /** Called when the socket takes data again. */
+    /** Resumes delivery when the socket becomes writable. */
     void pump() {
         List.copyOf(subscriptions.values()).forEach(EventFlow::pump);
         List.copyOf(members.values()).forEach(SocketMembership::pump);
     }
 
-    /** The connection has ended. */
+    /** Stops delivery after the connection has closed. */
     void close() {
         isClosed = true;
         subscriptions.values().forEach(EventFlow::cancel);

@@ -28,10 +28,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves one WebSocket: handles its messages, and sends it the events that it has subscribed to and has permits for. A
- * mistake in a message is answered with an error and has no other effect. The socket is not read while it has too much
- * in flight, waits for room, or does not take its answers. Only a part of a long message is read before there is room
- * for all of it.
+ * Serves one WebSocket: handles its messages and delivers subscribed events as permits allow. An invalid message gets
+ * an error response and has no other effect. Reading pauses while the connection has too many bytes in flight, is
+ * waiting for capacity, or has a full write queue. A large message is read in full only after capacity has been
+ * reserved for it.
  */
 final class SocketSession implements SocketPeer {
     private static final short GONE = 1001;
@@ -41,23 +41,20 @@ final class SocketSession implements SocketPeer {
     private static final short TOO_LARGE = 1009;
     private static final int TICKS_IN_SILENCE = 5;
 
-    /**
-     * A message is long if more than this has arrived and it is still incomplete: about what is taken from a socket at
-     * a time.
-     */
+    /** A message is large if it is still incomplete after this many bytes, which is about one socket read. */
     private static final int SHORT_BYTES = 64 << 10;
 
-    /** The smallest batch of a subscription, however many there are. */
+    /** Minimum batch size per subscription, regardless of the number of subscriptions. */
     private static final int LEAST_BATCH_BYTES = 16 << 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(SocketSession.class);
 
-    /** Why the connection has to end, as its peer is told. */
+    /** The close code and reason to send to the peer. */
     private record Refusal(short code, String reason) {
         String explained(DataOptions options) {
             return switch (code) {
-                case TOO_LARGE -> "a message has at most " + options.maxMessageBytes() + " bytes";
-                case NOT_UTF8 -> "text must be UTF-8: send other bytes as base64, or as binary messages";
+                case TOO_LARGE -> "message must be at most " + options.maxMessageBytes() + " bytes";
+                case NOT_UTF8 -> "text must be UTF-8; send binary data as base64 or in binary messages";
                 default -> reason;
             };
         }
@@ -74,19 +71,22 @@ final class SocketSession implements SocketPeer {
     private final SocketReading reading;
     private final SocketPublishing publishing;
 
-    /** Room for long messages that are still arriving. */
+    /** Budget for partially received large messages. */
     private final ByteBudget arriving;
 
-    /** Messages that were read together with the one that paused the socket: some 64 KiB, and what these complete. */
+    /**
+     * Messages from the same read as the one that paused the socket: about 64 KiB, plus any message that the read
+     * completed.
+     */
     private final Deque<Arrival> arrivals = new ArrayDeque<>();
 
-    /** Size of the frames that have arrived of an incomplete message. */
+    /** Total size of the frames received for an incomplete message. */
     private long frameBytes;
 
-    /** Bytes received since the last complete frame, or together with its end. */
+    /** Bytes received since the last complete frame, including the read that completed it. */
     private long partBytes;
 
-    /** Whether room for a long message has been reserved or requested. */
+    /** Whether capacity for a large message has been reserved or requested. */
     private boolean hasRoom;
 
     private boolean isHandling;
@@ -94,26 +94,26 @@ final class SocketSession implements SocketPeer {
     private boolean waitsForRoom;
     private boolean isPaused;
 
-    /** Whether the principal has sent more than his quota allows. */
+    /** Whether the principal has exceeded its inbound quota. */
     private boolean awaitsPermit;
 
-    /** Set when something has come that ends the connection; null before. */
+    /** The reason for closing the connection, or null if no fatal error has occurred. */
     private @Nullable Refusal refusal;
 
-    /** Whether what comes is ignored. */
+    /** Whether further input is discarded. */
     private boolean ignoresInput;
 
-    /** Whether the peer was told why the connection ends. Nothing may follow that. */
+    /** Whether the close frame has been sent. No other frame may follow it. */
     private boolean isEnding;
 
     private boolean isClosed;
     private int ticksInSilence;
 
     /**
-     * A session that has not begun.
+     * Creates a session without starting it.
      *
-     * @param channel of the socket
-     * @param principal the peer
+     * @param channel the socket's channel
+     * @param principal the authenticated peer
      */
     SocketSession(ServerWebSocket socket, Channel channel, DataApi api, Principal principal) {
         this.socket = socket;
@@ -124,19 +124,19 @@ final class SocketSession implements SocketPeer {
                 api.login(),
                 principal,
                 new Origin(Origin.HTTP, String.valueOf(socket.remoteAddress().hostAddress())),
-                () -> refuse(NOT_ALLOWED, "a permission that was used here was withdrawn"));
+                () -> refuse(NOT_ALLOWED, "a permission used by this connection was revoked"));
         this.reading = api.reading(this, access);
         this.publishing = api.publishing(this);
         this.arriving = api.arriving();
     }
 
-    /** @param whenClosed called at the end */
+    /** @param whenClosed called when the connection closes */
     void begin(Runnable whenClosed) {
         socket.textMessageHandler(this::text);
         socket.binaryMessageHandler(this::binary);
         socket.frameHandler(this::frame);
         socket.pongHandler(bytes -> {
-            // A peer for whose message there is room must send it: pongs are not enough.
+            // A peer that holds a reservation must complete its message; pongs do not keep it alive.
             if (!hasRoom) {
                 ticksInSilence = 0;
             }
@@ -144,7 +144,7 @@ final class SocketSession implements SocketPeer {
         Channels.onReceived(channel, bytes -> {
             partBytes += bytes;
             awaitTurn();
-            // Even if it was no message: Vert.x answers pings, and the peer may not take the answers.
+            // Also needed for control frames: Vert.x responds to pings, and the peer may not read the pongs.
             regulate();
         });
         socket.drainHandler(nothing -> {
@@ -182,14 +182,14 @@ final class SocketSession implements SocketPeer {
     }
 
     private void broken(Throwable cause) {
-        LOG.debug("WebSocket of {}: {}", socket.remoteAddress(), cause.toString());
-        // That is how Vert.x reports a message of several frames that is too large, after dropping a part of it.
+        LOG.debug("WebSocket error from {}: {}", socket.remoteAddress(), cause.toString());
+        // Vert.x reports an oversized fragmented message this way, after dropping part of it.
         if (cause instanceof IllegalStateException) {
             refuse(TOO_LARGE, "");
         }
     }
 
-    /** Vert.x finds no more messages behind a bad frame, not even the peer's answer when this ends the connection. */
+    /** Handles an invalid frame. Vert.x decodes nothing after it, not even the peer's close frame. */
     private void refuse(DecoderException cause) {
         ignoresInput = true;
         Channels.ignoreInput(channel);
@@ -200,8 +200,8 @@ final class SocketSession implements SocketPeer {
     }
 
     /**
-     * Ends the connection when everything before this has been answered, so that the peer knows what is stored. What comes behind it
-     * has no effect.
+     * Closes the connection once all earlier messages have a response, so that the peer can determine which events were
+     * stored. Later messages are ignored.
      */
     private void refuse(short code, String reason) {
         if (refusal == null && !isClosed()) {
@@ -213,7 +213,7 @@ final class SocketSession implements SocketPeer {
         }
     }
 
-    /** Ends the connection if it has to end and all is answered. */
+    /** Performs a pending close once all responses have been sent. */
     private void endIfRefused() {
         if (refusal != null && arrivals.isEmpty() && bytesInFlight == 0 && !isFull() && channel.isWritable()) {
             isEnding = true;
@@ -225,9 +225,9 @@ final class SocketSession implements SocketPeer {
     }
 
     /**
-     * Called periodically: pings a peer that is silent, and closes its connection if it does not answer for long. A
-     * peer that has not taken earlier data is left alone, since it cannot have seen a ping. While the socket is not
-     * read, answers are not seen either, so the peer is pinged only to keep its connection from counting as idle.
+     * Pings the peer, and closes the connection after too many missed pings. Called periodically. A peer with unread
+     * data is skipped, since it cannot have seen a ping. While reads are paused, pongs are not seen either, so pings
+     * only prevent the idle timeout.
      */
     void tick() {
         if (refusal != null) {
@@ -244,7 +244,7 @@ final class SocketSession implements SocketPeer {
         if (isPaused || ticksInSilence++ < TICKS_IN_SILENCE) {
             var unused = socket.writePing(Buffer.buffer());
         } else {
-            close(GONE, "no answer");
+            close(GONE, "ping timeout");
         }
     }
 
@@ -256,7 +256,7 @@ final class SocketSession implements SocketPeer {
         if (format == SocketFormat.JSON) {
             received(() -> SocketMessage.parse(text), text.length());
         } else {
-            refuse(WRONG_KIND, "messages of " + format.subProtocol() + " are in binary frames");
+            refuse(WRONG_KIND, "subprotocol " + format.subProtocol() + " requires binary frames");
         }
     }
 
@@ -264,7 +264,7 @@ final class SocketSession implements SocketPeer {
         if (format == SocketFormat.BINARY) {
             received(() -> SocketMessage.parse(bytes), bytes.length());
         } else {
-            refuse(WRONG_KIND, "messages are JSON, in text frames");
+            refuse(WRONG_KIND, "messages must be JSON in text frames");
         }
     }
 
@@ -325,7 +325,7 @@ final class SocketSession implements SocketPeer {
         return isClosed() || socket.writeQueueFull();
     }
 
-    /** Whether the socket is closed, even if the close handler has not been called yet. */
+    /** Returns whether the socket is closed, even if the close handler has not run yet. */
     private boolean isClosed() {
         return isEnding || isClosed || socket.isClosed();
     }
@@ -342,7 +342,7 @@ final class SocketSession implements SocketPeer {
         } else if (Failures.of(cause) instanceof ProblemException problem) {
             answer(SocketMessage.problem(id, problem));
         } else {
-            LOG.error("WebSocket of {}", socket.remoteAddress(), cause);
+            LOG.error("Unexpected error on WebSocket from {}", socket.remoteAddress(), cause);
             answer(SocketMessage.problem(id, new ProblemException(500, "internal error")));
         }
     }
@@ -359,13 +359,10 @@ final class SocketSession implements SocketPeer {
         regulate();
     }
 
-    /**
-     * Handles received messages until too much is in flight. Meanwhile the socket is not read, so the rest waits at the
-     * peer.
-     */
+    /** Handles queued messages until a limit is reached, then pauses reads to apply backpressure to the peer. */
     private void regulate() {
         if (isHandling) {
-            // Called from within the loop below, which goes on: messages are handled one after the other.
+            // Reentrant call from the loop below, which handles the remaining messages in order.
             return;
         }
         isHandling = true;
@@ -381,12 +378,12 @@ final class SocketSession implements SocketPeer {
         boolean isTooMuch = refusal == null && hasTooMuch();
         if (isTooMuch != isPaused && !isClosed()) {
             isPaused = isTooMuch;
-            // The pause() of Vert.x would still accept two dozen messages, however large, and could undo this.
+            // Vert.x's pause() would still buffer two dozen messages of any size, and could override this setting.
             channel.config().setAutoRead(!isTooMuch);
         }
     }
 
-    /** Reserves room for a long message before the rest of it is read, and releases it when the message has been handed on. */
+    /** Reserves capacity before reading the rest of a large message, and releases it once the message is dispatched. */
     private void regulateRoom() {
         boolean isLong = frameBytes + partBytes > SHORT_BYTES;
         if (isLong && !hasRoom && !hasTooMuch()) {

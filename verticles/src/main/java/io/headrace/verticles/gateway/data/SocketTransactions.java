@@ -17,8 +17,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transactions of one WebSocket. They are kept open as long as the connection is there; then their leases run out, unless
- * another connection resumes them.
+ * Manages the transactions of one WebSocket. Their leases are renewed while the connection is open, and then expire
+ * unless another connection resumes them.
  */
 final class SocketTransactions {
     private static final int MAX_OPEN = 64;
@@ -28,10 +28,10 @@ final class SocketTransactions {
     private final Publisher publisher;
     private final Map<UUID, Transaction<byte[]>> open = new HashMap<>();
 
-    /** For each transaction, completes when everything published to it so far has been answered. */
+    /** One future per transaction, which completes when all writes so far have completed. */
     private final Map<UUID, Future<Void>> published = new HashMap<>();
 
-    /** Number of transactions that are being begun or resumed. */
+    /** Number of begin and resume calls in progress. */
     private int opening;
 
     private boolean isClosed;
@@ -53,7 +53,7 @@ final class SocketTransactions {
         UUID transaction = message.transaction();
         Duration lease = message.lease();
         if (open.containsKey(transaction)) {
-            throw ProblemException.badField("transaction", "is open on this connection");
+            throw ProblemException.badField("transaction", "is already open on this connection");
         }
         open(id, "resumed", () -> publisher.resume(stream, transaction, lease));
     }
@@ -92,7 +92,7 @@ final class SocketTransactions {
         return done;
     }
 
-    /** Commits everything that was published before, or nothing. */
+    /** Atomically commits all previously published events. */
     Future<JsonObject> commit(String id, UUID transaction) {
         return end(id, "committed", transaction, find(transaction).commit());
     }
@@ -101,10 +101,7 @@ final class SocketTransactions {
         return end(id, "aborted", transaction, find(transaction).abort());
     }
 
-    /**
-     * Ends a transaction when everything published to it has been answered: an abort before that could make publishing
-     * fail.
-     */
+    /** Ends a transaction after its pending writes have completed, because an earlier abort could fail them. */
     private Future<JsonObject> end(String id, String op, UUID transaction, Completable ending) {
         return published
                 .getOrDefault(transaction, Future.succeededFuture())
@@ -116,7 +113,7 @@ final class SocketTransactions {
                 });
     }
 
-    /** Answers with the status of a transaction, which may belong to another connection. */
+    /** Responds with the status of a transaction, which may belong to another connection. */
     void status(String id, SocketMessage message) {
         StreamName stream = message.stream();
         UUID transaction = message.transaction();
@@ -134,7 +131,7 @@ final class SocketTransactions {
     private Transaction<byte[]> find(UUID id) {
         Transaction<byte[]> found = open.get(id);
         if (found == null) {
-            throw ProblemException.badField("transaction", "is not open on this connection: begin or resume it");
+            throw ProblemException.badField("transaction", "is not open on this connection; begin or resume it first");
         }
         return found;
     }

@@ -23,7 +23,10 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
 import java.util.function.BiFunction;
 
-/** HTTP routes that truncate and scale a stream. Where its events are, and whether new segments take data, a client knows. */
+/**
+ * HTTP routes that truncate and scale streams. They use the client to resolve positions and to wait until new segments
+ * accept writes.
+ */
 final class StreamChanges {
     private static final String STREAM = "/v1/scopes/:scope/streams/:stream";
     private static final int MOST_SEGMENTS = 10_000;
@@ -56,8 +59,8 @@ final class StreamChanges {
     }
 
     /**
-     * Answers with what is deleted, whether that is done or only asked for. The cut in the answer means the same place later, when more
-     * has been written.
+     * Executes or previews a truncation, and responds with the number of bytes deleted. The returned stream cut
+     * identifies the same position even after further writes.
      */
     private Future<JsonObject> truncate(RoutingContext context, Body body) {
         body.only(Set.of("before", "preview"));

@@ -19,21 +19,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of the entries of a table in the order of their keys, between two primary keys.
+ * A request for a page of table entries between two primary keys, in key order.
  *
- * @param range an empty bound includes everything, like any bound that keys begin with
- * @param after the page begins behind this key; null if it is the first
+ * @param range the key range; bounds match by prefix, so an empty bound includes all keys
+ * @param after the key to continue after, or null for the first page
  */
 record TablePage(TableRange.Primaries range, @Nullable TableKey after, int limit) {
     private static final int MAX_ENTRIES = 1_000;
     private static final int DEFAULT_ENTRIES = 100;
 
-    /** A page ends with the entry that brings it to this size. */
+    /** A page ends once it reaches this size. */
     private static final long MAX_PAGE_BYTES = 256 << 10;
 
     private static final long MAX_ENTRY_BYTES = 1 << 20;
 
-    /** How many entries of the largest size a partition returns at a time. */
+    /** Number of maximum-size entries that a partition returns per request. */
     private static final int MAX_LARGEST_ENTRIES = 3;
 
     static TablePage of(RoutingContext context) {
@@ -54,10 +54,10 @@ record TablePage(TableRange.Primaries range, @Nullable TableKey after, int limit
                 return limit;
             }
         } catch (NumberFormatException e) {
-            // Refused below.
+            // Rejected below.
         }
         throw ProblemException.badField(
-                "limit", "must be a whole number from 1 to " + MAX_ENTRIES + ", not \"" + text + "\"");
+                "limit", "must be an integer between 1 and " + MAX_ENTRIES + ", got \"" + text + "\"");
     }
 
     private static @Nullable TableKey after(String text) {
@@ -71,14 +71,13 @@ record TablePage(TableRange.Primaries range, @Nullable TableKey after, int limit
                 return TableKey.of(decoder.decode(text.substring(0, dot)), decoder.decode(text.substring(dot + 1)));
             }
         } catch (IllegalArgumentException e) {
-            // Refused below.
+            // Rejected below.
         }
-        throw ProblemException.badField("after", "must be the value of \"next\" in an earlier page");
+        throw ProblemException.badField("after", "must be the \"next\" value of a previous page, got \"" + text + "\"");
     }
 
     /**
-     * The most memory that reading this page takes. The client merges the entries of all partitions, so it holds some of
-     * each.
+     * Returns the peak memory needed to read this page. The client buffers entries from every partition to merge them.
      */
     long maxBytes(int partitions) {
         return MAX_PAGE_BYTES + MAX_ENTRY_BYTES + MAX_ENTRY_BYTES * partitions * Math.min(limit, MAX_LARGEST_ENTRIES);
@@ -89,7 +88,7 @@ record TablePage(TableRange.Primaries range, @Nullable TableKey after, int limit
         ByteBuffer begin = last == null ? range.from() : last.primary();
         return table.entries(new TableRange.Primaries(begin, range.to()))
                 .filter(entry -> last == null || compare(entry.key(), last) > 0)
-                // Limits what is requested, and so what the client fetches ahead.
+                // Bounds demand, and therefore the client's read-ahead.
                 .take(limit)
                 .takeUntil(new Full(limit)::isFullWith)
                 .toList()

@@ -40,27 +40,28 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * HTTP routes for key-value tables, except their list. A key is in the path or a parameter, a value is a body, and a
- * version is an {@code ETag}, which {@code If-Match} and {@code If-None-Match} use for conditional changes.
+ * HTTP routes for key-value tables, except for listing them. Keys are passed in the path or query, and values in the
+ * body. Versions are exposed as an {@code ETag}, for conditional updates with {@code If-Match} and
+ * {@code If-None-Match}.
  */
 final class TableRoutes {
     static final String TABLES = "/v1/scopes/:scope/kvtables";
     static final String TABLE = TABLES + "/:table";
     static final String ENTRIES = TABLE + "/entries";
 
-    /** The key is a segment of the path, or a parameter: some keys cannot be a segment. */
+    /** The key is a path segment or, since not all keys are valid path segments, a query parameter. */
     static final List<String> ENTRY = List.of(ENTRIES + "/:key", TABLE + "/entry");
 
     private static final int MAX_PARTITIONS = 10_000;
     private static final int MAX_KEY_BYTES = 256;
 
-    /** Room that an answer with a value takes until its length is known: about the largest value. */
+    /** Capacity reserved for a value until its length is known; about the maximum value size. */
     private static final int VALUE_BYTES = 1 << 20;
 
-    /** Pages of other tables may have to wait this long for one of a table that does not answer. */
+    /** Page read timeout. An unresponsive table can delay the pages of other tables for this long. */
     private static final int PAGE_SECONDS = 10;
 
-    /** Tables whose segments are remembered. */
+    /** Maximum number of tables with cached segment metadata. */
     private static final int MAX_OPEN = 256;
 
     private static final Set<String> FIELDS =
@@ -70,15 +71,15 @@ final class TableRoutes {
     private final Context loop;
     private final RequestBody bodies;
 
-    /** Room for values that peers have not taken yet. */
+    /** Budget for unsent values. */
     private final UnsentBytes values;
 
-    /** Room for pages. Separate, because one page may take all of it, and should hold up only other pages. */
+    /** Budget for unsent pages. Separate because one page can exhaust it, which should delay only other pages. */
     private final UnsentBytes pages;
 
     private final Map<TableName, KeyValueTable<TableKey, byte[]>> open = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** @param valueBytes bound on the values that peers have not taken yet; pages have a bound of half as much */
+    /** @param valueBytes the limit on unsent value bytes; the limit for pages is half of this */
     TableRoutes(HeadraceClient client, Context loop, RequestBody bodies, long valueBytes) {
         this.client = client;
         this.loop = loop;
@@ -99,7 +100,7 @@ final class TableRoutes {
         });
     }
 
-    /** Runs a handler, and answers with an error if it fails. */
+    /** Runs a handler and responds with an error if it fails. */
     private void answer(RoutingContext context, Function<RoutingContext, Future<?>> handler) {
         try {
             handler.apply(context).onFailure(cause -> fail(context, cause));
@@ -110,7 +111,7 @@ final class TableRoutes {
 
     private void fail(RoutingContext context, Throwable cause) {
         if (cause instanceof NotFoundException && context.pathParams().containsKey("table")) {
-            // It may be created again, with other segments.
+            // The table may be recreated with different segments.
             open.remove(table(context));
         }
         boolean isConditional = context.request().headers().contains("If-Match")
@@ -152,7 +153,7 @@ final class TableRoutes {
                                     loop, client.administration().createTable(name, settings))
                             .map(made -> {
                                 if (!made) {
-                                    throw new ProblemException(409, "there is a table " + name + " already");
+                                    throw new ProblemException(409, "table " + name + " already exists");
                                 }
                                 return json(name, settings);
                             });
@@ -183,7 +184,7 @@ final class TableRoutes {
         Future<Boolean> done = Futures.on(loop, client.administration().deleteTable(name))
                 .map(deleted -> {
                     if (!deleted) {
-                        throw new ProblemException(404, "there is no table " + name);
+                        throw new ProblemException(404, "table " + name + " does not exist");
                     }
                     return deleted;
                 });
@@ -202,7 +203,7 @@ final class TableRoutes {
                         PAGE_SECONDS,
                         TimeUnit.SECONDS,
                         Single.<JsonObject>error(() -> new ProblemException(
-                                503, "the table " + table(context) + " does not answer: try again later")));
+                                503, "timed out reading table " + table(context) + "; retry later")));
         return Futures.on(loop, client.administration().configuration(table(context)))
                 .compose(settings -> answerInTurn(
                         context,
@@ -213,10 +214,10 @@ final class TableRoutes {
     }
 
     /**
-     * Reads something when there is room for it, and answers with it.
+     * Reserves capacity, performs a read and responds with the result.
      *
-     * @param bytes the most that it takes; what it does not need is released when the answer is sent
-     * @param end answers with what was found, and completes when the peer has taken that
+     * @param bytes the maximum memory needed; the excess is released when the response is sent
+     * @param end sends the response; its future completes when the response has been written
      */
     private <T> Future<Void> answerInTurn(
             RoutingContext context, UnsentBytes unsent, long bytes, Single<T> found, Function<T, Future<Void>> end) {
@@ -236,7 +237,7 @@ final class TableRoutes {
         Single<TableEntry<TableKey, byte[]>> found = opened(context)
                 .get(key(context))
                 .switchIfEmpty(
-                        Single.error(() -> new ProblemException(404, "there is no such key in " + table(context))));
+                        Single.error(() -> new ProblemException(404, "key does not exist in table " + table(context))));
         return answerInTurn(context, values, VALUE_BYTES, found, entry -> end(context, entry));
     }
 
@@ -255,7 +256,7 @@ final class TableRoutes {
         TableVersion expected = expected(context);
         String ifNone = context.request().getHeader("If-None-Match");
         if (ifNone != null && !ifNone.equals("*")) {
-            throw ProblemException.badRequest("If-None-Match of a PUT can only be *");
+            throw ProblemException.badRequest("If-None-Match must be * in a PUT request, got " + ifNone);
         }
         if (ifNone != null && expected != null) {
             throw ProblemException.badRequest("If-Match and If-None-Match cannot be combined");
@@ -287,7 +288,7 @@ final class TableRoutes {
         byte[] primary =
                 segment == null ? ByteParameters.find(context, "key") : segment.getBytes(StandardCharsets.UTF_8);
         if (primary == null) {
-            throw ProblemException.badField("key", "is missing: give it as text, or as base64 with keyBase64");
+            throw ProblemException.badField("key", "is required; pass it as text, or as base64 in keyBase64");
         }
         return TableKey.of(primary, ByteParameters.get(context, "secondary"));
     }
@@ -296,7 +297,7 @@ final class TableRoutes {
         return '"' + version.toString() + '"';
     }
 
-    /** The version in {@code If-Match}; null if there is none. */
+    /** Returns the version in {@code If-Match}, or null if the header is absent. */
     private static @Nullable TableVersion expected(RoutingContext context) {
         String header = context.request().getHeader("If-Match");
         if (header == null) {
@@ -307,8 +308,8 @@ final class TableRoutes {
                 return TableVersion.parse(header.substring(1, header.length() - 1));
             }
         } catch (IllegalArgumentException e) {
-            // Refused below.
+            // Rejected below.
         }
-        throw ProblemException.badRequest("If-Match must be an ETag of this server, not " + header);
+        throw ProblemException.badRequest("If-Match must be an ETag issued by this server, got " + header);
     }
 }

@@ -18,33 +18,33 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * How much was written to each segment of a stream, in equal steps of time. Nobody counts that: it follows from where the data
- * of each time begins, which segments know for as long as they keep it. So it is as exact as {@link ReadFrom#time}, and data
- * that was deleted is missing.
+ * Computes the bytes written to each segment of a stream in fixed time steps. No counters are kept: the values are
+ * derived from the offsets that segments record for each time. They are therefore as accurate as {@link ReadFrom#time}
+ * and exclude deleted data.
  *
- * @param fromMillis a multiple of the step
- * @param stepMillis whole seconds
- * @param steps 1 to {@link #MAX_STEPS}
+ * @param fromMillis the start time, a multiple of the step
+ * @param stepMillis the step length, a whole number of seconds
+ * @param steps the number of steps, from 1 to {@link #MAX_STEPS}
  */
 record WriteHistory(long fromMillis, long stepMillis, int steps) {
     static final int MAX_STEPS = 200;
 
     private static final long SECOND = 1_000;
 
-    /** Numbers in an answer. */
+    /** Maximum number of data points per response. */
     private static final int MAX_NUMBERS = 50_000;
 
-    /** Questions to the controller that are under way. */
+    /** Maximum number of concurrent controller calls. */
     private static final int AT_A_TIME = 8;
 
-    /** The steps that have begun between two times. */
+    /** Creates a history whose steps cover the given interval. */
     static WriteHistory between(long fromMillis, long toMillis, long stepSeconds) {
         long step = Math.max(1, stepSeconds) * SECOND;
         long from = Math.floorDiv(fromMillis, step) * step;
         long steps = Math.floorDiv(toMillis - from, step) + 1;
         if (steps < 1 || steps > MAX_STEPS) {
             throw ProblemException.badField(
-                    "step", "must make 1 to " + MAX_STEPS + " steps of the time between from and to, not " + steps);
+                    "step", "must divide the requested interval into 1 to " + MAX_STEPS + " steps, got " + steps);
         }
         return new WriteHistory(from, step, (int) steps);
     }
@@ -81,7 +81,8 @@ record WriteHistory(long fromMillis, long stepMillis, int steps) {
         }
         if ((long) segments.size() * steps > MAX_NUMBERS) {
             throw ProblemException.badField(
-                    "step", "is too small for " + segments.size() + " segments: take fewer steps");
+                    "step",
+                    "is too small for " + segments.size() + " segments; use a larger step or a shorter interval");
         }
         return new JsonObject()
                 .put("from", fromMillis)
@@ -90,8 +91,8 @@ record WriteHistory(long fromMillis, long stepMillis, int steps) {
     }
 
     /**
-     * Up to where a segment lies before a cut. A cut has all segments of an epoch: one that is older than that and not in it
-     * was replaced before, and one that is newer did not exist.
+     * Returns a segment's offset at a stream cut. A cut covers all segments of one epoch, so an older segment that is
+     * not in it was already replaced, and a newer one did not exist yet.
      */
     private static long place(SegmentRange range, StreamCut cut) {
         Long offset = cut.offsets().get(range.segmentId());

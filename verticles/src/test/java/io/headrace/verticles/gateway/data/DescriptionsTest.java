@@ -32,7 +32,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The descriptions of what is served describe that, and their examples are what they say. */
+/** Verifies that the API specifications match the implementation and that their examples are valid. */
 final class DescriptionsTest {
     private static final Set<String> METHODS = Set.of("get", "put", "post", "delete");
 
@@ -93,7 +93,7 @@ final class DescriptionsTest {
         }
     }
 
-    /** Everything that has a schema and an example. */
+    /** Collects all objects that have both a schema and an example. */
     private static void collect(Object json, List<JsonObject> found) {
         if (json instanceof JsonObject object) {
             if (object.containsKey("schema") && object.containsKey("example")) {
@@ -134,7 +134,7 @@ final class DescriptionsTest {
         assertThat(ops).hasSize(SocketOp.values().length);
     }
 
-    /** The part of JSON Schema that is used here. */
+    /** Validates a value against the subset of JSON Schema that the specifications use. */
     private static void check(JsonObject document, JsonObject schema, Object value, String where) {
         String reference = schema.getString("$ref");
         if (reference != null) {

@@ -32,7 +32,7 @@ final class EventFlowTest {
     private final Vertx vertx = Vertx.vertx();
     private final Context context = vertx.getOrCreateContext();
 
-    /** Connects when it is needed, which is never. */
+    /** Connects lazily, so it never connects in these tests. */
     private final HeadraceClient client = HeadraceClient.connect(URI.create("tcp://127.0.0.1:1"));
 
     private final LargeEvents large = new LargeEvents(client, context, new UnsentBytes(new ByteBudget(1)));
@@ -43,7 +43,7 @@ final class EventFlowTest {
         var unused = vertx.close().await(60, TimeUnit.SECONDS);
     }
 
-    /** Takes so many events, and is full then. */
+    /** A sink that becomes full after a given number of events. */
     private static final class Peer implements EventFlow.Sink<Integer> {
         final List<Integer> events = new ArrayList<>();
         final Promise<Void> first = Promise.promise();
@@ -55,7 +55,7 @@ final class EventFlowTest {
             this(room, Future.succeededFuture());
         }
 
-        /** @param taken completes when its socket has taken what it was sent */
+        /** @param taken the future returned for each simulated socket write */
         Peer(int room, Future<Void> taken) {
             this.room = room;
             this.taken = taken;

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Who announces a body sends it, or makes room for others. */
+/** Tests the timeouts, size limits and backpressure for request bodies. */
 @Timeout(120)
 final class RequestBodyTest {
     private static final int MAX_BYTES = 1_000;
@@ -40,7 +40,7 @@ final class RequestBodyTest {
     private final NetClient client = vertx.createNetClient();
     private int port;
 
-    /** Completes when a body is dealt with, which never ends. */
+    /** Completes when a body reaches the handler that never finishes. */
     private final Promise<Void> held = Promise.promise();
 
     @BeforeEach
@@ -50,14 +50,14 @@ final class RequestBodyTest {
         vertx.getOrCreateContext().runOnContext(nothing -> {
             Router router = Router.router(vertx);
             RequestBody bodies = new RequestBody(new ByteBudget(MAX_BYTES), MAX_BYTES, 200, 60_000);
-            router.post("/v1/echo").handler(context -> answer(context, bodies, Future::succeededFuture));
+            router.post("/v1/echo").handler(context -> handle(context, bodies, Future::succeededFuture));
             Function<Buffer, Future<Buffer>> later = body -> vertx.timer(100).map(body);
-            router.post("/v1/later").handler(context -> answer(context, bodies, later));
+            router.post("/v1/later").handler(context -> handle(context, bodies, later));
             RequestBody patient = new RequestBody(new ByteBudget(MAX_BYTES), MAX_BYTES);
-            router.post("/v1/patient").handler(context -> answer(context, patient, Future::succeededFuture));
+            router.post("/v1/patient").handler(context -> handle(context, patient, Future::succeededFuture));
             RequestBody impatient = new RequestBody(new ByteBudget(MAX_BYTES), MAX_BYTES, 60_000, 200);
             router.post("/v1/hold")
-                    .handler(context -> answer(context, impatient, body -> {
+                    .handler(context -> handle(context, impatient, body -> {
                         held.tryComplete();
                         return Promise.<Buffer>promise().future();
                     }));
@@ -72,7 +72,7 @@ final class RequestBodyTest {
         port = listening.future().await(60, TimeUnit.SECONDS).actualPort();
     }
 
-    private static void answer(RoutingContext context, RequestBody bodies, Function<Buffer, Future<Buffer>> handler) {
+    private static void handle(RoutingContext context, RequestBody bodies, Function<Buffer, Future<Buffer>> handler) {
         try {
             bodies.read(context, handler)
                     .onSuccess(body -> context.response().end(body))
@@ -100,8 +100,8 @@ final class RequestBodyTest {
         return socket;
     }
 
-    /** All up to the end of the connection. */
-    private static String answer(Socket socket) throws Exception {
+    /** Reads until the connection closes. */
+    private static String readResponse(Socket socket) throws Exception {
         return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }
 
@@ -109,11 +109,11 @@ final class RequestBodyTest {
     void aBodyThatDoesNotComeIsGivenUpAndOthersComeIn() throws Exception {
         try (Socket silent = send("Content-Length: 1000", "half");
                 Socket behind = send("Content-Length: 4\r\nConnection: close", "here")) {
-            assertThat(answer(silent))
+            assertThat(readResponse(silent))
                     .startsWith("HTTP/1.1 408 ")
                     .contains("application/problem+json")
-                    .contains("the body did not arrive in time");
-            assertThat(answer(behind)).startsWith("HTTP/1.1 200 ").endsWith("here");
+                    .contains("timed out reading the request body");
+            assertThat(readResponse(behind)).startsWith("HTTP/1.1 200 ").endsWith("here");
         }
     }
 
@@ -122,13 +122,13 @@ final class RequestBodyTest {
         try (Socket first = send("/v1/hold", "Content-Length: 4", "here")) {
             var unused = held.future().await(60, TimeUnit.SECONDS);
             try (Socket second = send("/v1/hold", "Content-Length: 4\r\nConnection: close", "here")) {
-                assertThat(answer(second)).startsWith("HTTP/1.1 503 ").contains("try again later");
+                assertThat(readResponse(second)).startsWith("HTTP/1.1 503 ").contains("server is busy; retry later");
             }
             assertThat(first.getInputStream().available()).isZero();
         }
     }
 
-    /** Vert.x stops reading when some requests wait for their turn, and must not be made to go on. */
+    /** Vert.x stops reading while pipelined requests are queued, and the body reader must not override that. */
     @Test
     void whoDoesNotWaitForAnswersIsNotReadOn() throws Exception {
         int length = 64 << 20;
@@ -151,7 +151,7 @@ final class RequestBodyTest {
             assertThat(new String(socket.getInputStream().readNBytes(goOn.length()), StandardCharsets.US_ASCII))
                     .isEqualTo(goOn);
             socket.getOutputStream().write("here".getBytes(StandardCharsets.US_ASCII));
-            assertThat(answer(socket)).startsWith("HTTP/1.1 200 ").endsWith("here");
+            assertThat(readResponse(socket)).startsWith("HTTP/1.1 200 ").endsWith("here");
         }
     }
 
@@ -159,8 +159,8 @@ final class RequestBodyTest {
     void lengthsAreToldAndBounded() throws Exception {
         try (Socket unknown = send("Connection: close", "");
                 Socket large = send("Content-Length: 1001\r\nConnection: close", "x".repeat(1_001))) {
-            assertThat(answer(unknown)).startsWith("HTTP/1.1 411 ").contains("application/problem+json");
-            assertThat(answer(large)).startsWith("HTTP/1.1 413 ").contains("at most 1000 bytes");
+            assertThat(readResponse(unknown)).startsWith("HTTP/1.1 411 ").contains("application/problem+json");
+            assertThat(readResponse(large)).startsWith("HTTP/1.1 413 ").contains("at most 1000 bytes");
         }
     }
 
@@ -169,8 +169,8 @@ final class RequestBodyTest {
         String compressed = "Content-Encoding: gzip\r\nContent-Length: 4\r\nConnection: close";
         try (Socket refused = send(compressed, "here");
                 Socket taken = send(compressed.replace("gzip", "identity"), "here")) {
-            assertThat(answer(refused)).startsWith("HTTP/1.1 415 ").contains("encoded as gzip");
-            assertThat(answer(taken)).startsWith("HTTP/1.1 200 ");
+            assertThat(readResponse(refused)).startsWith("HTTP/1.1 415 ").contains("unsupported Content-Encoding gzip");
+            assertThat(readResponse(taken)).startsWith("HTTP/1.1 200 ");
         }
     }
 }

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Who answers pings stays, and who does not is let go. Who sends more than is stored has to wait. */
+/** Tests WebSocket ping timeouts and inbound backpressure. */
 @Timeout(120)
 final class SilentPeerTest {
     private static final String HANDSHAKE = """
@@ -51,24 +51,24 @@ final class SilentPeerTest {
             \r
             """;
 
-    /** Of sockets, so that little is on its way between two of them. */
+    /** Small socket buffers limit the data in transit. */
     private static final int BUFFER_BYTES = 64 << 10;
 
     private final Vertx vertx = Vertx.vertx();
 
-    /** Makes one frame of each message. */
+    /** Sends each message as a single frame. */
     private final WebSocketClient sender = vertx.createWebSocketClient(new WebSocketClientOptions()
             .setSendBufferSize(BUFFER_BYTES)
             .setReceiveBufferSize(BUFFER_BYTES)
             .setMaxFrameSize(2 << 20));
 
-    /** Connects when it is needed, which is never. */
+    /** Connects lazily to an unreachable address. */
     private final HeadraceClient client = HeadraceClient.connect(URI.create("tcp://127.0.0.1:1"));
 
-    /** No time passes but that which a test lets pass. */
+    /** Effectively disables the ping timer, so that tests trigger ticks manually. */
     private static final DataOptions OPTIONS = DataOptions.DEFAULT.withPingMillis(TimeUnit.DAYS.toMillis(1));
 
-    /** Room for one message of all connections. */
+    /** A budget that fits only one message across all connections. */
     private static final DataOptions NARROW = new DataOptions(
             OPTIONS.maxMessageBytes(), OPTIONS.maxMessageBytes(), 1 << 30, 1, OPTIONS.pingMillis(), Set.of());
 
@@ -108,7 +108,7 @@ final class SilentPeerTest {
         return listening.future().await(60, TimeUnit.SECONDS);
     }
 
-    /** Lets the time between two pings pass. */
+    /** Simulates one ping interval. */
     private void tick() {
         context.runOnContext(nothing -> served.api().tick());
     }
@@ -153,13 +153,13 @@ final class SilentPeerTest {
                     }
                 })
                 .get(60, TimeUnit.SECONDS);
-        // The server pings those it knows, and may not know this one yet.
+        // Make a round trip first, because the server pings only registered sessions.
         socket.sendText(SocketMessage.answer("unsubscribe", "s").encode(), true).get(60, TimeUnit.SECONDS);
         assertThat(answers.tryAcquire(60, TimeUnit.SECONDS)).isTrue();
         for (int i = 0; i < 20; i++) {
             tick();
             assertThat(pings.tryAcquire(60, TimeUnit.SECONDS)).isTrue();
-            // The client has answered by itself. When the server answers this one, it has that.
+            // The client has sent its pong automatically. This round trip ensures that the server has received it.
             socket.sendPing(ByteBuffer.allocate(0)).get(60, TimeUnit.SECONDS);
             assertThat(pongs.tryAcquire(60, TimeUnit.SECONDS)).isTrue();
         }
@@ -172,11 +172,11 @@ final class SilentPeerTest {
         try (Socket socket = connect()) {
             var unused = vertx.setPeriodic(10, timer -> tick());
             assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1))
-                    .contains("no answer");
+                    .contains("ping timeout");
         }
     }
 
-    /** A WebSocket without a client. */
+    /** Opens a raw socket and performs the WebSocket handshake. */
     private Socket connect() throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), served.port());
         socket.getOutputStream().write(HANDSHAKE.getBytes(StandardCharsets.US_ASCII));
@@ -191,13 +191,13 @@ final class SilentPeerTest {
         return socket;
     }
 
-    /** Bytes are read as ISO 8859-1 here, and the mask of the frames is 0. */
+    /** Frames are written as ISO 8859-1 strings and use a zero mask. */
     @ParameterizedTest
     @CsvSource({
-        // Text of two frames: half a character in each, and then a letter of ISO 8859-1.
+        // A text message with one character split across two frames, followed by an ISO 8859-1 letter.
         "1007, '\u0001\u0081\0\0\0\0\u00c3\u0080\u0082\0\0\0\0\u00a9\u00e9', text must be UTF-8",
-        // The beginning of a terabyte.
-        "1009, '\u0081\u00ff\0\0\1\0\0\0\0\0\0\0\0\0xxx', a message has at most 1048576 bytes",
+        // The start of a 1 TiB frame.
+        "1009, '\u0081\u00ff\0\0\1\0\0\0\0\0\0\0\0\0xxx', message must be at most 1048576 bytes",
         "1002, '\u0083\u0081\0\0\0\0x', reserved opcode 3"
     })
     void whoSendsWhatIsNoMessageIsToldWhy(int code, String frames, String reason) throws Exception {
@@ -233,7 +233,7 @@ final class SilentPeerTest {
         assertThat(count(sent)).isLessThan(10);
     }
 
-    /** Between the frames of its message it answers. */
+    /** The peer keeps responding to pings while its message is incomplete. */
     @Test
     void whoDoesNotSendTheRestOfItsMessageIsLetGo() throws Exception {
         var socket = sender.connect(served.port(), "127.0.0.1", "/v1/socket").await(60, TimeUnit.SECONDS);
@@ -253,7 +253,7 @@ final class SilentPeerTest {
         assertThat(isOver).isTrue();
     }
 
-    /** How many of 40 messages of 1 MB a server takes while none is stored. */
+    /** Returns how many of 40 messages of 1 MB the server reads while none can be stored. */
     private int taken(int port) throws Exception {
         var socket = sender.connect(port, "127.0.0.1", "/v1/socket").await(60, TimeUnit.SECONDS);
         Semaphore sent = new Semaphore(0);
@@ -263,7 +263,7 @@ final class SilentPeerTest {
         return count(sent);
     }
 
-    /** No matter how many subscriptions have ended again. */
+    /** The limit applies even if the subscriptions have already been cancelled. */
     @Test
     void whoAsksMuchIsNotReadOn() throws Exception {
         var socket = sender.connect(served.port(), "127.0.0.1", "/v1/socket").await(60, TimeUnit.SECONDS);
@@ -281,7 +281,7 @@ final class SilentPeerTest {
         assertThat(count(ended)).isLessThanOrEqualTo(64);
     }
 
-    /** Each ping has an answer, which has to wait. */
+    /** Each ping queues a pong that the peer does not read. */
     @Test
     void whoReadsNothingIsNotReadOn() throws Exception {
         var socket = sender.connect(served.port(), "127.0.0.1", "/v1/socket").await(60, TimeUnit.SECONDS);
@@ -292,11 +292,11 @@ final class SilentPeerTest {
             socket.writePing(Buffer.buffer(new byte[100])).onSuccess(done -> sent.release());
         }
         assertThat(count(sent)).isLessThan(pings);
-        // Otherwise its end would wait behind what it has not read.
+        // Otherwise, the close frame would be stuck behind the unread data.
         socket.resume();
     }
 
-    /** How many come before none does for a while. */
+    /** Counts permits until none arrives for one second. */
     private static int count(Semaphore coming) throws InterruptedException {
         assertThat(coming.tryAcquire(60, TimeUnit.SECONDS)).isTrue();
         int count = 1;

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a member of a reader group may leave unacknowledged, and how its peer is told that the membership has ended. */
+/** Tests the limits on unacknowledged events and the errors sent when a membership ends. */
 @Timeout(120)
 final class SocketMembershipTest {
     private static final int SEGMENTS = 1_000;
@@ -43,7 +43,7 @@ final class SocketMembershipTest {
     private final Vertx vertx = Vertx.vertx();
     private final Context context = vertx.getOrCreateContext();
 
-    /** Connects when it is needed, which is never. */
+    /** Connects lazily, so it never connects in these tests. */
     private final HeadraceClient client = HeadraceClient.connect(URI.create("tcp://127.0.0.1:1"));
 
     private final LargeEvents large = new LargeEvents(client, context, new UnsentBytes(new ByteBudget(1)));
@@ -57,7 +57,7 @@ final class SocketMembershipTest {
         var unused = vertx.close().await(60, TimeUnit.SECONDS);
     }
 
-    /** Takes everything. */
+    /** Records all messages and never applies backpressure. */
     private static final class Peer implements SocketPeer {
         final BlockingQueue<JsonObject> events = new LinkedBlockingQueue<>();
         final BlockingQueue<ProblemException> errors = new LinkedBlockingQueue<>();
@@ -106,7 +106,7 @@ final class SocketMembershipTest {
                 peer,
                 stream -> {
                     if (!stream.name().equals("a")) {
-                        throw new ProblemException(403, "not for him");
+                        throw new ProblemException(403, "permission denied");
                     }
                 },
                 context,
@@ -133,7 +133,7 @@ final class SocketMembershipTest {
         });
     }
 
-    /** Lets time pass; returns the errors that the peer has got by then. */
+    /** Simulates elapsed time and returns the errors that the peer has received. */
     private List<ProblemException> pass(SocketMembership member, int minutes) throws Exception {
         return onLoop(() -> {
             member.checkAcknowledged(System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes));
@@ -168,7 +168,7 @@ final class SocketMembershipTest {
         assertThat(pass(member, 600)).isEmpty();
     }
 
-    /** A position names all segments of the member. */
+    /** A position lists all of the member's segments. */
     @Test
     void ofEventsWithLongPositionsFewAreSentAhead() throws Exception {
         SocketMembership member = join(Flowable.range(1, Integer.MAX_VALUE).map(number -> event(number, SEGMENTS)));
@@ -190,7 +190,7 @@ final class SocketMembershipTest {
         assertThat(error).hasMessageContaining("was truncated").hasMessageContaining("join again");
     }
 
-    /** The group was changed after he had joined. */
+    /** Simulates a stream being added to the group after the peer has joined. */
     @Test
     void eventsOfAStreamThatHeMayNotReadEndTheMembership() throws Exception {
         Event<byte[]> foreign =

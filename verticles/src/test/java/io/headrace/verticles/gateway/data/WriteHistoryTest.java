@@ -25,7 +25,7 @@ final class WriteHistoryTest {
     void whatWasWrittenLiesBetweenTwoPlaces() {
         WriteHistory history = WriteHistory.between(5_500, 12_000, 2);
         assertThat(history).isEqualTo(new WriteHistory(4_000, 2_000, 5));
-        // The first segment is replaced after the third step, when another 10 bytes have come.
+        // The first segment is replaced in the third step, after another 10 bytes.
         JsonObject json = history.json(
                 List.of(
                         cut(Map.of(0L, 100L)),
@@ -35,7 +35,7 @@ final class WriteHistoryTest {
                         cut(Map.of(1 + SECOND_EPOCH, 0L, 2 + SECOND_EPOCH, 5L)),
                         cut(Map.of(1 + SECOND_EPOCH, 0L, 2 + SECOND_EPOCH, 7L))),
                 List.of(
-                        // Data up to 110 was deleted.
+                        // Data before offset 110 was truncated.
                         new SegmentRange(STREAM, 0, 110, 140),
                         new SegmentRange(STREAM, 1 + SECOND_EPOCH, 0, 0),
                         new SegmentRange(STREAM, 2 + SECOND_EPOCH, 0, 7)));

@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
-/** Events in JSON: {@code text} if the bytes are UTF-8, {@code base64} if not. */
+/** Encodes events as JSON, in a {@code text} field if they are valid UTF-8 and in {@code base64} otherwise. */
 public final class EventJson {
     public static final String TEXT = "text";
     public static final String BASE64 = "base64";
@@ -27,7 +27,7 @@ public final class EventJson {
         return text == null ? json.put(BASE64, Base64.getEncoder().encodeToString(bytes)) : json.put(TEXT, text);
     }
 
-    /** The bytes of a text; null if it has half a surrogate pair, which UTF-8 cannot express. */
+    /** Encodes text as UTF-8, or returns null if it contains an unpaired surrogate. */
     public static byte @Nullable [] bytes(String text) {
         try {
             ByteBuffer encoded = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
@@ -39,7 +39,7 @@ public final class EventJson {
         }
     }
 
-    /** The bytes as text; null if they are not UTF-8. */
+    /** Decodes bytes as UTF-8, or returns null if they are not valid UTF-8. */
     public static @Nullable String text(byte[] bytes) {
         try {
             return StandardCharsets.UTF_8

@@ -8,8 +8,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits bytes into lines, each of which is to become an event. A line keeps its bytes, whether they are text or not. What
- * ends it, {@code \n} or {@code \r\n}, is not a part of it, and neither is a UTF-8 byte order mark at the very beginning.
+ * Splits input into lines, one per event, without decoding them. Strips line terminators ({@code \n} or {@code \r\n})
+ * and a UTF-8 byte order mark at the start of the input.
  */
 public final class EventLines {
     private static final int BUFFER_BYTES = 64 << 10;
@@ -18,14 +18,18 @@ public final class EventLines {
     private final InputStream input;
     private final int maxBytes;
 
-    /** What has been read and belongs to no line yet is between {@code from} and {@code to}. */
+    /** Holds the unconsumed input between {@code from} and {@code to}. */
     private final byte[] buffer;
 
     private int from;
     private int to;
     private long number;
 
-    /** @param maxBytes length of the longest line */
+    /**
+     * Creates a reader for an input stream.
+     *
+     * @param maxBytes the maximum line length
+     */
     public EventLines(InputStream input, int maxBytes) {
         this(input, maxBytes, new byte[BUFFER_BYTES], 0);
     }
@@ -37,20 +41,20 @@ public final class EventLines {
         this.to = length;
     }
 
-    /** The lines of something that is in memory. */
+    /** Creates a reader for a byte array. */
     public static EventLines of(byte[] text) {
         return new EventLines(InputStream.nullInputStream(), Integer.MAX_VALUE, text, text.length);
     }
 
-    /** Number of the last line, from 1 on. */
+    /** Returns the 1-based number of the last line read. */
     public long number() {
         return number;
     }
 
     /**
-     * The next line; null if there is none.
+     * Returns the next line, or null at the end of the input.
      *
-     * @throws IOException if the input fails, or the line is too long
+     * @throws IOException if reading fails or the line is too long
      */
     public byte @Nullable [] next() throws IOException {
         if (!hasMore()) {
@@ -68,7 +72,7 @@ public final class EventLines {
         return content(line.toByteArray(), isEnded);
     }
 
-    /** The next line that has more than spaces and tabs; null if there is none. */
+    /** Returns the next non-blank line, or null at the end of the input. */
     public byte @Nullable [] nextFilled() throws IOException {
         byte[] line = next();
         while (line != null && isBlank(line)) {
@@ -94,7 +98,7 @@ public final class EventLines {
         return from < to;
     }
 
-    /** Index of the next end of a line; {@code to} if it has not been read yet. */
+    /** Returns the index of the next newline, or {@code to} if the buffer has none. */
     private int newline() {
         int at = from;
         while (at < to && buffer[at] != '\n') {
@@ -110,7 +114,7 @@ public final class EventLines {
         line.write(buffer, from, end - from);
     }
 
-    /** Leaves out what is not a part of the event. */
+    /** Strips the byte order mark and the terminator's carriage return. */
     private byte[] content(byte[] line, boolean isEnded) {
         int begin = number == 1 && startsWithMark(line) ? BYTE_ORDER_MARK.length : 0;
         int end = isEnded && line.length > begin && line[line.length - 1] == '\r' ? line.length - 1 : line.length;

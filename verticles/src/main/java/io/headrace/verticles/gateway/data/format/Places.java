@@ -14,9 +14,9 @@ import java.time.Instant;
 import java.util.Base64;
 
 /**
- * Where to begin reading, as text: {@code earliest}, {@code latest}, {@code time:} with an instant such as {@code
- * 2026-01-31T12:00:00Z} for what came then or later, {@code cut:} with a stream cut as other clients print it, or {@code
- * position:} with what came with an event.
+ * Parses and formats start positions: {@code earliest}, {@code latest}, {@code time:} followed by an inclusive instant
+ * such as {@code 2026-01-31T12:00:00Z}, {@code cut:} followed by a stream cut in the format of other clients, or
+ * {@code position:} followed by an event's position.
  */
 public final class Places {
     private static final String POSITION = "position:";
@@ -26,9 +26,9 @@ public final class Places {
     private Places() {}
 
     /**
-     * Reads a place.
+     * Parses a start position.
      *
-     * @throws IllegalArgumentException with a message for whoever sent it
+     * @throws IllegalArgumentException if the text is invalid; the message is suitable for the user
      */
     public static ReadFrom parse(StreamName stream, String text) {
         return switch (text) {
@@ -42,16 +42,15 @@ public final class Places {
                 } else if (text.startsWith(TIME)) {
                     yield ReadFrom.time(time(text.substring(TIME.length())));
                 }
-                throw new IllegalArgumentException(
-                        "\"" + text
-                                + "\" is not a position in a stream: use earliest, latest, time:INSTANT, cut:CUT or position:POSITION");
+                throw new IllegalArgumentException("invalid position \"" + text
+                        + "\": expected earliest, latest, time:INSTANT, cut:CUT or position:POSITION");
             }
         };
     }
 
     /**
-     * Checks that the stream exists, and resolves {@code latest} and times to a cut, for either may mean the present end. A
-     * peer that knows the cut can reconnect before its first event and has missed nothing.
+     * Checks that the stream exists, and resolves {@code latest} and timestamps to a stream cut, since both may refer
+     * to the current tail. With the cut, a peer can reconnect before its first event without missing any.
      */
     public static Single<ReadFrom> find(HeadraceClient client, StreamName stream, ReadFrom from) {
         if (from instanceof ReadFrom.Latest || from instanceof ReadFrom.Time) {
@@ -59,23 +58,23 @@ public final class Places {
         }
         return client.administration().streamExists(stream).map(exists -> {
             if (!exists) {
-                throw new NotFoundException("there is no stream " + stream);
+                throw new NotFoundException("stream " + stream + " does not exist");
             }
             return from;
         });
     }
 
-    /** As {@link #parse} reads it. */
+    /** Formats a position for {@link #parse}. */
     public static String of(Position position) {
         return POSITION + Base64.getUrlEncoder().withoutPadding().encodeToString(position.toBytes());
     }
 
-    /** As {@link #parse} reads it. */
+    /** Formats a stream cut for {@link #parse}. */
     public static String of(StreamCut cut) {
         return CUT + cut.toText();
     }
 
-    /** Parses what {@link #of(Position)} returns. */
+    /** Parses the output of {@link #of(Position)}. */
     public static Position position(String text) {
         return Position.fromBytes(Base64.getUrlDecoder().decode(text.substring(POSITION.length())));
     }
@@ -84,11 +83,11 @@ public final class Places {
         Position position;
         try {
             position = position(text);
-            // Throws if it is a position in another stream.
+            // Throws if the position belongs to another stream.
             position.toStreamCut(stream);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "this is not a position in " + stream + ": use one that came with an event");
+                    "position is not valid for stream " + stream + "; use the position of an event from that stream");
         }
         return position;
     }
@@ -96,7 +95,7 @@ public final class Places {
     private static StreamCut cut(StreamName stream, String text) {
         StreamCut cut = StreamCut.parse(text);
         if (!cut.stream().equals(stream)) {
-            throw new IllegalArgumentException("this is a cut of " + cut.stream() + ", not of " + stream);
+            throw new IllegalArgumentException("stream cut belongs to " + cut.stream() + ", expected " + stream);
         }
         return cut;
     }
@@ -105,7 +104,8 @@ public final class Places {
         try {
             return Instant.parse(text);
         } catch (DateTimeException e) {
-            throw new IllegalArgumentException("\"" + text + "\" is not an instant such as 2026-01-31T12:00:00Z");
+            throw new IllegalArgumentException(
+                    "invalid timestamp \"" + text + "\": expected an instant such as 2026-01-31T12:00:00Z");
         }
     }
 }

@@ -8,14 +8,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodings of messages on a WebSocket, selected by its sub-protocol. The binary one has events as they are:
+ * WebSocket message encodings, selected by subprotocol. The binary encoding carries raw event bytes:
  *
  * <pre>
- * u8   1, the version
- * u8   code of the op
- * u32  length of the fields, in bytes; big-endian
- * ...  the fields of the JSON protocol but op, text and base64: a JSON object in UTF-8; nothing stands for {}
- * ...  the event, if the message has one: all that is left
+ * u8   version, always 1
+ * u8   op code
+ * u32  length of the fields in bytes, big-endian
+ * ...  JSON protocol fields except op, text and base64, as a UTF-8 JSON object; empty means {}
+ * ...  the event, if any: all remaining bytes
  * </pre>
  */
 public enum SocketFormat {
@@ -42,7 +42,7 @@ public enum SocketFormat {
             JsonObject fields = message.copy();
             Integer code = SocketOp.answers().get(String.valueOf(fields.remove("op")));
             if (code == null) {
-                throw new IllegalArgumentException("no code for the answer " + message);
+                throw new IllegalArgumentException("no op code for response " + message);
             }
             byte[] header = fields.encode().getBytes(StandardCharsets.UTF_8);
             return new SocketFrame.Binary(Buffer.buffer(HEADER_BYTES + header.length + event.length)
@@ -67,12 +67,12 @@ public enum SocketFormat {
         return subProtocol;
     }
 
-    /** The sub-protocols that a WebSocket may ask for. */
+    /** Returns the supported WebSocket subprotocols. */
     public static List<String> subProtocols() {
         return List.of(JSON.subProtocol, BINARY.subProtocol);
     }
 
-    /** The format of the sub-protocol that was agreed upon; JSON if there is none. */
+    /** Returns the format for the negotiated subprotocol, defaulting to JSON. */
     public static SocketFormat of(@Nullable String subProtocol) {
         return BINARY.subProtocol.equals(subProtocol) ? BINARY : JSON;
     }

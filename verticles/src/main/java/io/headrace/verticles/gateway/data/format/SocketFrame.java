@@ -5,15 +5,15 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ServerWebSocket;
 
-/** An encoded message of a WebSocket. */
+/** An encoded WebSocket message. */
 public sealed interface SocketFrame {
-    /** In characters or bytes. */
+    /** Returns the length, in characters for text and in bytes for binary messages. */
     int length();
 
-    /** Completes when the socket has taken all of it, or never will. */
+    /** Sends this message. The future completes when the socket write succeeds or fails. */
     Future<Void> sendTo(ServerWebSocket socket);
 
-    /** In the JSON protocol. */
+    /** A message of the JSON protocol. */
     record Text(String text) implements SocketFrame {
         @Override
         public int length() {
@@ -26,7 +26,7 @@ public sealed interface SocketFrame {
         }
     }
 
-    /** In the binary protocol. */
+    /** A message of the binary protocol. */
     record Binary(Buffer bytes) implements SocketFrame {
         @Override
         public int length() {

@@ -17,7 +17,7 @@ import java.util.SortedSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the fields of messages from a WebSocket, and creates its answers. */
+/** Parses incoming WebSocket messages and creates responses. */
 public final class SocketMessage {
     private static final int MAX_ID_LENGTH = 64;
     private static final int MIN_LEASE_SECONDS = 10;
@@ -26,7 +26,7 @@ public final class SocketMessage {
 
     private final Body body;
 
-    /** The operation and event of a binary message; null for a JSON message, which has all in its body. */
+    /** The operation and event of a binary message. Null for a JSON message, which carries both in its body. */
     private final @Nullable SocketOp coded;
 
     private final byte @Nullable [] event;
@@ -45,32 +45,32 @@ public final class SocketMessage {
     public static SocketMessage parse(Buffer bytes) {
         if (bytes.length() < SocketFormat.HEADER_BYTES) {
             throw ProblemException.badRequest(
-                    "a message has at least " + SocketFormat.HEADER_BYTES + " bytes, not " + bytes.length());
+                    "message must be at least " + SocketFormat.HEADER_BYTES + " bytes, got " + bytes.length());
         }
         if (bytes.getUnsignedByte(0) != SocketFormat.VERSION) {
             throw ProblemException.badRequest(
-                    "the version must be " + SocketFormat.VERSION + ", not " + bytes.getUnsignedByte(0));
+                    "protocol version must be " + SocketFormat.VERSION + ", got " + bytes.getUnsignedByte(0));
         }
         SocketOp op = SocketOp.coded(bytes.getUnsignedByte(1));
         if (op == null) {
-            throw ProblemException.badField("op", "has the unknown code " + bytes.getUnsignedByte(1));
+            throw ProblemException.badField("op", "code " + bytes.getUnsignedByte(1) + " is unknown");
         }
         long fields = bytes.getUnsignedInt(2);
         if (fields > bytes.length() - SocketFormat.HEADER_BYTES) {
             throw ProblemException.badRequest(
-                    "fields of " + fields + " bytes do not fit into a message of " + bytes.length());
+                    "fields of " + fields + " bytes do not fit in a message of " + bytes.length() + " bytes");
         }
         int end = SocketFormat.HEADER_BYTES + (int) fields;
         Body body = Body.parse(bytes.getString(SocketFormat.HEADER_BYTES, end, StandardCharsets.UTF_8.name()));
         return new SocketMessage(body, op, bytes.getBytes(end, bytes.length()));
     }
 
-    /** The id by which the peer recognises the answer; empty if it has sent none. */
+    /** Returns the peer's correlation ID, or an empty string if it is absent. */
     public String id() {
         String id = body.textOr("id", "");
         if (id.length() > MAX_ID_LENGTH) {
             throw ProblemException.badField(
-                    "id", "can have at most " + MAX_ID_LENGTH + " characters, not " + id.length());
+                    "id", "must be at most " + MAX_ID_LENGTH + " characters, got " + id.length());
         }
         return id;
     }
@@ -79,16 +79,16 @@ public final class SocketMessage {
         SocketOp op = coded;
         if (op != null) {
             if (body.has("op") || body.has(EventJson.TEXT) || body.has(EventJson.BASE64)) {
-                throw ProblemException.badRequest("a binary message cannot have the fields op, text and base64");
+                throw ProblemException.badRequest("binary message must not contain the fields op, text or base64");
             }
             if (op != SocketOp.PUBLISH && event != null && event.length > 0) {
-                throw ProblemException.badRequest(op.text() + " cannot have an event");
+                throw ProblemException.badRequest(op.text() + " message must not contain an event");
             }
         } else {
             String name = body.text("op");
             op = SocketOp.named(name);
             if (op == null) {
-                throw ProblemException.badField("op", "is \"" + name + "\"; it can be " + SocketOp.names());
+                throw ProblemException.badField("op", "must be one of " + SocketOp.names() + ", got \"" + name + "\"");
             }
         }
         body.only(op.fields());
@@ -103,7 +103,7 @@ public final class SocketMessage {
         try {
             return StreamName.of(name);
         } catch (IllegalArgumentException e) {
-            throw ProblemException.badField(field, "cannot be used: " + e.getMessage());
+            throw ProblemException.badField(field, "is invalid: " + e.getMessage());
         }
     }
 
@@ -112,7 +112,7 @@ public final class SocketMessage {
         return body.has("key") ? body.text("key") : null;
     }
 
-    /** The event to publish. */
+    /** Returns the event to publish. */
     public byte[] event() {
         if (event != null) {
             return event;
@@ -121,28 +121,28 @@ public final class SocketMessage {
                 .filter(body::has)
                 .toList();
         if (given.size() != 1) {
-            throw ProblemException.badField(EventJson.TEXT, "or base64 must hold the event: give exactly one of them");
+            throw ProblemException.badField(EventJson.TEXT, "or base64 is required, but not both");
         }
         String text = body.text(given.get(0));
         if (given.get(0).equals(EventJson.TEXT)) {
             byte[] bytes = EventJson.bytes(text);
             if (bytes == null) {
                 throw ProblemException.badField(
-                        EventJson.TEXT, "is not valid Unicode: it has half a surrogate pair; send its bytes as base64");
+                        EventJson.TEXT, "contains an unpaired surrogate; send the bytes as base64 instead");
             }
             return bytes;
         }
         try {
             return Base64.getDecoder().decode(text);
         } catch (IllegalArgumentException e) {
-            throw ProblemException.badField(EventJson.BASE64, "is not valid: " + e.getMessage());
+            throw ProblemException.badField(EventJson.BASE64, "is invalid: " + e.getMessage());
         }
     }
 
     public boolean hasProducer() {
         boolean has = body.has("producer");
         if (has != body.has("sequence")) {
-            throw ProblemException.badField("sequence", "and producer must be given together");
+            throw ProblemException.badField("sequence", "and producer must be specified together");
         }
         return has;
     }
@@ -171,9 +171,9 @@ public final class SocketMessage {
                 return id;
             }
         } catch (IllegalArgumentException e) {
-            // Refused below.
+            // Rejected below.
         }
-        throw ProblemException.badField("transaction", "is not a valid id: use the one from the answer \"begun\"");
+        throw ProblemException.badField("transaction", "is not a valid ID; use the ID from the \"begun\" response");
     }
 
     public Duration lease() {
@@ -185,7 +185,7 @@ public final class SocketMessage {
         try {
             return Places.parse(stream, body.textOr("from", "latest"));
         } catch (IllegalArgumentException e) {
-            throw ProblemException.badField("from", "cannot be used: " + e.getMessage());
+            throw ProblemException.badField("from", "is invalid: " + e.getMessage());
         }
     }
 
@@ -193,18 +193,18 @@ public final class SocketMessage {
         return body.number("permits", 0, Integer.MAX_VALUE);
     }
 
-    /** Scope and name of a reader group. */
+    /** Returns the scoped name of the reader group. */
     public StreamName group() {
         return stream("group", body.text("group"));
     }
 
-    /** The name of a reader; null if the peer does not care. */
+    /** Returns the reader name, or null if it is absent. */
     @Nullable
     public String reader() {
         return body.has("reader") ? body.text("reader") : null;
     }
 
-    /** Streams of a group that is to be created if it does not exist; empty if it must exist. */
+    /** Returns the streams to create the group with, or an empty list if the group must already exist. */
     public List<StreamName> streams() {
         SortedSet<String> names = body.texts("streams");
         return names.stream().map(name -> stream("streams", name)).toList();
@@ -214,7 +214,7 @@ public final class SocketMessage {
         return body.flag("takeover");
     }
 
-    /** The position up to which a member of a group has read, as it came with an event. */
+    /** Returns the event position that a group member acknowledges. */
     public String position() {
         return body.text(EventJson.POSITION);
     }
@@ -231,7 +231,7 @@ public final class SocketMessage {
         return error.put("detail", problem.getMessage());
     }
 
-    /** Also tells the last number that is stored. */
+    /** Creates an error response that includes the last stored sequence number. */
     public static JsonObject problem(String id, OutOfSequenceException cause) {
         return answer("error", id)
                 .put("status", 409)

@@ -9,8 +9,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations of the WebSocket protocol. Their names are part of the JSON protocol and their codes of the binary
- * one, so they must never change.
+ * The operations of the WebSocket protocol. Names are part of the JSON protocol and codes of the binary protocol, so
+ * neither may change.
  */
 public enum SocketOp {
     PUBLISH(1, "publish", "stream key producer sequence transaction text base64"),
@@ -26,7 +26,7 @@ public enum SocketOp {
     JOIN(11, "join", "group reader streams takeover permits"),
     ACKNOWLEDGE(12, "acknowledge", "position");
 
-    /** The code of an answer is that of its request with this bit set. */
+    /** A response code is the request code with this bit set. */
     private static final int ANSWER = 0x80;
 
     private static final Map<String, SocketOp> BY_NAME =
@@ -69,12 +69,12 @@ public enum SocketOp {
         return code >= 1 && code <= values().length ? values()[code - 1] : null;
     }
 
-    /** All names, as a text for people. */
+    /** Returns all operation names as a comma-separated list. */
     public static String names() {
         return Arrays.stream(values()).map(SocketOp::text).collect(Collectors.joining(", "));
     }
 
-    /** Names of all answers, with their codes. */
+    /** Returns the response codes by name. */
     public static Map<String, Integer> answers() {
         return ANSWERS;
     }
@@ -87,7 +87,7 @@ public enum SocketOp {
         return text;
     }
 
-    /** Fields that a message of the JSON protocol may have. */
+    /** Returns the fields allowed in a JSON message for this operation. */
     public Set<String> fields() {
         return FIELDS.getOrDefault(this, Set.of());
     }

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Events, places in streams and the messages of WebSockets, as JSON. On the gateway's loop; only {@code Places} asks the client, for
- * what a place means now. Nothing here may touch a socket.
+ * JSON encodings of events, stream positions and WebSocket messages. Runs on the gateway's event loop and must not
+ * access sockets. Only {@link Places} calls the client, to resolve positions.
  */
 @NullMarked
 package io.headrace.verticles.gateway.data.format;

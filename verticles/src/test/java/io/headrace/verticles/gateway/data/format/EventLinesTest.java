@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Bytes are read as ISO 8859-1 here, which has a character for each. */
+/** Test data uses ISO 8859-1, which maps each byte to one character. */
 final class EventLinesTest {
 
     private static byte[] bytes(String text) {
@@ -31,7 +31,7 @@ final class EventLinesTest {
         return all;
     }
 
-    /** However few bytes come at a time. */
+    /** Returns a stream that yields one byte per read. */
     private static InputStream slow(byte[] text) {
         return new ByteArrayInputStream(text) {
             @Override
@@ -97,7 +97,7 @@ final class EventLinesTest {
     @ValueSource(strings = {"{\"a\":{\"b\":null}}", "{\"a\":{\"b\":true}}", "{\"a\":{\"b\":{}}}", "{\"a\":{\"b\":[]}}"})
     void whatIsNoKeyIsNamed(String event) {
         assertThatThrownBy(() -> new KeyField("a.b").of(bytes(event)))
-                .hasMessageMatching("has (null|true|an object|a list) in the field a.b, not a string or a number");
+                .hasMessageMatching("has (null|true|an object|an array) in field a.b, expected a string or a number");
     }
 
     @ParameterizedTest

@@ -14,7 +14,7 @@ import java.util.HexFormat;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** The bytes of the binary protocol stay what they are. */
+/** Pins the wire format of the binary protocol. */
 final class SocketFormatTest {
     private static Buffer bytes(String hex, String fields, String eventHex) {
         return Buffer.buffer(HexFormat.of().parseHex(hex.replace(" ", "")))
@@ -55,7 +55,7 @@ final class SocketFormatTest {
         JsonObject event = SocketMessage.answer("event", "s").put("position", "position:AA");
         assertThat(sent(SocketFormat.BINARY.frame(event, new byte[] {1, (byte) 0x80})))
                 .isEqualTo(bytes("01 fe 00000023", "{\"id\":\"s\",\"position\":\"position:AA\"}", "01 80"));
-        // What is sent is not changed.
+        // Encoding must not modify its input.
         assertThat(event.getString("op")).isEqualTo("event");
     }
 
@@ -78,8 +78,8 @@ final class SocketFormatTest {
         refused("01 01 00000003", "{}", "do not fit");
         refused("01 01 ffffffff", "{}", "do not fit");
         refused("01 01 00000002", "[]", "not a JSON object");
-        refused("01 04 0000000b", "{\"op\":\"pu\"}", "a binary message cannot have");
-        refused("01 04 00000000", "{}", "cannot have an event");
+        refused("01 04 0000000b", "{\"op\":\"pu\"}", "binary message must not contain the fields");
+        refused("01 04 00000000", "{}", "must not contain an event");
     }
 
     private static void refused(String hex, String fields, String why) {

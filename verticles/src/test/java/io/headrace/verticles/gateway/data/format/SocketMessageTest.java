@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Whatever comes over a WebSocket is a message, or is explained. */
+/** Verifies that arbitrary WebSocket input is either parsed or rejected with an error message. */
 public final class SocketMessageTest {
     private static final List<String> MESSAGES = List.of(
             "{\"op\": \"publish\", \"id\": \"p\", \"stream\": \"a/b\", \"key\": \"k\", \"text\": \"t\"}",
@@ -75,7 +75,7 @@ public final class SocketMessageTest {
         assertThat(understood).isGreaterThan(MESSAGES.size());
     }
 
-    /** The same message in the binary protocol. */
+    /** Converts a JSON message to the binary protocol. */
     private static byte[] binary(String text) {
         JsonObject fields = new JsonObject(text);
         SocketOp op = Objects.requireNonNull(SocketOp.named(fields.getString("op")));
@@ -97,7 +97,7 @@ public final class SocketMessageTest {
         assertThat(SocketMessage.parse(publish.formatted("\\ud83d\\ude00")).event())
                 .containsExactly(0xf0, 0x9f, 0x98, 0x80);
         SocketMessage half = SocketMessage.parse(publish.formatted("a\\ud83d"));
-        assertThatThrownBy(half::event).hasMessageContaining("half a surrogate pair");
+        assertThatThrownBy(half::event).hasMessageContaining("unpaired surrogate");
     }
 
     /** Reads every field. */
