@@ -11,11 +11,11 @@
   <name>Headrace Server</name>
 
   <properties>
-    <!-- The distribution: the launcher, conf/ and lib/, runnable from wherever it is copied to. -->
+    <!-- The relocatable distribution: the launcher, conf/ and lib/. -->
     <distribution>${project.build.directory}/headrace</distribution>
-    <!-- Of all entries in the jars that Ant makes, so that two builds are equal. Only in this form is it local time, as in a jar. -->
+    <!-- Fixed entry timestamp for reproducible Ant-built jars. Only this format is parsed as local time, which jars use. -->
     <entries.time>01/01/2000 12:00 PM</entries.time>
-    <!-- For Linux and macOS, each on two kinds of processors. -->
+    <!-- Linux and macOS, on two architectures each. -->
     <rocksdb.libraries>*-linux64*.so,*-linux-aarch64*.so,*.jnilib</rocksdb.libraries>
   </properties>
 
@@ -63,7 +63,7 @@
       <scope>compile</scope>
     </dependency>
     <dependency>
-      <!-- BoringSSL: it takes less processor time than the TLS of the JVM. -->
+      <!-- BoringSSL uses less CPU than the JDK's TLS implementation. -->
       <groupId>io.netty</groupId>
       <artifactId>netty-tcnative-boringssl-static</artifactId>
       <scope>runtime</scope>
@@ -109,7 +109,7 @@
   </dependencies>
 
   <profiles>
-    <!-- Thousands of WebSockets, with what they took of memory in target/sockets.txt:
+    <!-- Opens thousands of WebSockets and reports their memory use in target/sockets.txt:
          mvn verify -Psockets -pl server -am -Dtest=None -Dit.test=ManySocketsIT -Dsurefire.failIfNoSpecifiedTests=false
          -Dfailsafe.failIfNoSpecifiedTests=false -->
     <profile>
@@ -166,7 +166,7 @@
           <outputDirectory>${distribution}/lib</outputDirectory>
           <archive>
             <manifest>
-              <!-- The class path stands here, so that a jar that an older build left in lib/ is never picked up. -->
+              <!-- An explicit class path ensures that stale jars in lib/ are never loaded. -->
               <addClasspath>true</addClasspath>
               <mainClass>io.headrace.server.launch.Main</mainClass>
               <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
@@ -186,7 +186,7 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <!-- They follow below. -->
+              <!-- These are added below. -->
               <excludeArtifactIds>rocksdbjni,druid-processing</excludeArtifactIds>
               <outputDirectory>${distribution}/lib</outputDirectory>
             </configuration>
@@ -198,15 +198,15 @@
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
-            <!-- A quarter of the distribution would be libraries for other systems, and tests of Druid. -->
-            <id>distribution-without-ballast</id>
+            <!-- Strip native libraries for other platforms and Druid's tests, which would be a quarter of the distribution. -->
+            <id>trim-distribution</id>
             <phase>package</phase>
             <goals>
               <goal>run</goal>
             </goals>
             <configuration>
               <target xmlns:unless="ant:unless">
-                <!-- Each gets its name when it is whole: a build may be interrupted. Without an encoding its bytes depend on the locale. -->
+                <!-- Rename each jar once complete, in case the build is interrupted. The encoding makes the output locale-independent. -->
                 <property name="rocksdb" location="${distribution}/lib/rocksdbjni-${rocksdb.version}.jar"/>
                 <uptodate property="rocksdb.there" srcfile="${org.rocksdb:rocksdbjni:jar}" targetfile="${rocksdb}"/>
                 <sequential unless:set="rocksdb.there">
@@ -227,8 +227,8 @@
             </configuration>
           </execution>
           <execution>
-            <!-- The same classes as in headrace-server.jar, with few of its libraries. Netty and Vert.x look for classes and files
-                 that are not there, and for each of these the JVM opens all jars: a third of the time of a short command. -->
+            <!-- The classes of headrace-server.jar with fewer dependencies. Netty and Vert.x probe for missing classes and resources, and
+                 each probe opens every jar, which takes a third of a short command's run time. -->
             <id>commands-without-servers</id>
             <phase>package</phase>
             <goals>
@@ -243,7 +243,7 @@
                   </restrict>
                   <flattenmapper/>
                 </pathconvert>
-                <!-- Made anew without need, it would no longer suit the archive of its classes. -->
+                <!-- Rebuilding the jar unnecessarily would invalidate its CDS archive. -->
                 <property name="commands" location="${distribution}/lib/headrace-commands.jar"/>
                 <uptodate property="commands.there" srcfile="${distribution}/lib/headrace-server.jar" targetfile="${commands}"/>
                 <jar unless:set="commands.there" destfile="${commands}" basedir="${project.build.outputDirectory}" modificationtime="${entries.time}">
@@ -291,7 +291,7 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Tests start some hundred servers. -->
+            <!-- The tests start several hundred servers. -->
             <id>faster-starts</id>
             <phase>pre-integration-test</phase>
             <goals>
@@ -311,7 +311,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- Nodes of clusters have names that their tests make up; see server.cluster.Network. -->
+          <!-- Cluster tests use synthetic host names; see server.cluster.Network. -->
           <argLine>${test.compilers} -Djdk.net.hosts.file=${project.basedir}/src/test/resources/hosts -Dvertx.disableDnsResolver=true</argLine>
           <systemPropertyVariables>
             <headrace.distribution>${distribution}</headrace.distribution>

@@ -10,21 +10,21 @@
   </parent>
   <artifactId>headrace-compatibility</artifactId>
   <name>Headrace Compatibility</name>
-  <description>Black-box tests: the published client, in this process, against the packaged server, in another one.</description>
+  <description>Black-box tests that run the Pravega client against the packaged server in a separate process.</description>
 
   <properties>
     <compat.server>headrace</compat.server>
     <compat.home>${project.basedir}/../target/headrace</compat.home>
     <compat.reference>${project.basedir}/reference/target/lib</compat.reference>
     <compat.heap>2g</compat.heap>
-    <!-- These tests alone: mvn verify -pl server/compatibility -am -DskipTests -Dcompat.skip=false -->
+    <!-- To run only these tests: mvn verify -pl server/compatibility -am -DskipTests -Dcompat.skip=false -->
     <compat.skip>${skipTests}</compat.skip>
-    <!-- Which of the two executions runs: see the profile long. Against another server: -Dcompat.server=... -->
+    <!-- Selects one of the two executions; see the "long" profile. To test another server: -Dcompat.server=... -->
     <compat.single.skip>${compat.skip}</compat.single.skip>
     <compat.cluster.skip>true</compat.cluster.skip>
   </properties>
 
-  <!-- The client's own versions, not the server's: nothing of the server is on this class path. -->
+  <!-- Use the Pravega client's dependency versions: the server is not on this class path. -->
   <dependencyManagement>
     <dependencies>
       <dependency>
@@ -50,7 +50,7 @@
   </dependencyManagement>
 
   <dependencies>
-    <!-- Only so that the server is packaged before these tests run: a pom adds nothing to the class path. -->
+    <!-- Ensures that the server is packaged first; a POM dependency adds nothing to the class path. -->
     <dependency>
       <groupId>io.headrace</groupId>
       <artifactId>headrace-server</artifactId>
@@ -81,7 +81,7 @@
       <version>${pravega.version}</version>
       <scope>test</scope>
     </dependency>
-    <!-- What the published schema registry keeps in streams' tables, without its web server and its parsers of schemas. -->
+    <!-- The Pravega schema registry's table storage layer, without its web server and schema parsers. -->
     <dependency>
       <groupId>io.pravega</groupId>
       <artifactId>schemaregistry-server</artifactId>
@@ -133,8 +133,8 @@
         <compat.cluster.skip>${compat.skip}</compat.cluster.skip>
       </properties>
     </profile>
-    <!-- From a real Pravega to Headrace while the mirror is killed ten times. Pravega binds all addresses, so this runs in a network
-         namespace of its own, where Maven is offline: mvn verify must have run before.
+    <!-- Migrates from Pravega to Headrace while killing the mirror ten times. Pravega binds all addresses, so use a network
+         namespace. Maven is offline there, so run mvn verify first.
          mvn -f server/compatibility/reference/pom.xml prepare-package && mvn install -DskipTests -pl server -am &&
          unshare -Urn sh -c 'ip link set lo up && mvn -o verify -Pmove -pl server/compatibility -Dtest=MoveTest' -->
     <profile>
@@ -162,11 +162,11 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <skipTests>${compat.single.skip}</skipTests>
-          <!-- One, whose classes run beside each other: they share a server, and write one report. -->
+          <!-- Test classes run concurrently in one JVM, because they share a server and a report. -->
           <forkCount>1</forkCount>
-          <!-- The published client can spin for ever when it is closed: far more than all of them need on a slow machine. -->
+          <!-- The Pravega client can spin forever on close. This timeout is far above the suite's run time on a slow machine. -->
           <forkedProcessTimeoutInSeconds>3000</forkedProcessTimeoutInSeconds>
-          <!-- The client sizes its pools by the cores it sees and starves itself in checkpoints when there are two. -->
+          <!-- The client sizes its thread pools by CPU count and starves during checkpoints with only two CPUs. -->
           <argLine>-Xmx${compat.heap} ${test.compilers} -XX:ActiveProcessorCount=8 -XX:MaxDirectMemorySize=1g -Djava.net.preferIPv4Stack=true</argLine>
           <environmentVariables>
             <HEADRACE_JAVA_OPTS>${test.compilers}</HEADRACE_JAVA_OPTS>
@@ -184,12 +184,12 @@
         </configuration>
         <executions>
           <execution>
-            <!-- The server must have been packaged: `mvn test` leaves these tests out, `mvn verify` runs them. -->
+            <!-- These tests need the packaged server, so they run in `mvn verify` but not in `mvn test`. -->
             <id>default-test</id>
             <phase>integration-test</phase>
           </execution>
           <execution>
-            <!-- Some of them once more, on the cluster that `headrace cluster start` runs. -->
+            <!-- Reruns a subset of the tests against `headrace cluster start`. -->
             <id>cluster</id>
             <phase>integration-test</phase>
             <goals>

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- mvn -Prelease package -DskipTests: what users download, in server/packaging/target/release. docs/reference/releases.md says more. -->
+<!-- mvn -Prelease package -DskipTests builds the release in server/packaging/target/release. See docs/reference/releases.md. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
@@ -45,7 +45,7 @@
               <projectType>application</projectType>
               <outputFormat>json</outputFormat>
               <outputName>sbom</outputName>
-              <!-- A random number: two builds of one source must be equal. -->
+              <!-- A random serial number would break reproducible builds. -->
               <includeBomSerialNumber>false</includeBomSerialNumber>
               <includeTestScope>false</includeTestScope>
               <skipAttach>true</skipAttach>
@@ -59,7 +59,7 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Java in the archive, for the kind of machine that builds it. -->
+            <!-- The bundled Java runtime, for the build machine's platform. -->
             <id>java</id>
             <phase>prepare-package</phase>
             <goals>
@@ -245,7 +245,7 @@
             <configuration>
               <target>
                 <mkdir dir="${release}"/>
-                <!-- The same file, with what differs in a service. -->
+                <!-- The same file, adapted for running as a service. -->
                 <copy file="${distribution}/conf/headrace.properties" todir="${project.build.directory}/debian" overwrite="true"/>
                 <replaceregexp file="${project.build.directory}/debian/headrace.properties" byline="true"
                                match="^#(data=).*" replace="\1/var/lib/headrace"/>

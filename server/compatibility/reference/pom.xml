@@ -1,9 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!--
-  The reference server (Pravega 0.13.0 from Maven Central), for running the compatibility tests against it and for
-  side-by-side measurements. Not a module of the build: nothing of it may reach Headrace's class path.
-  `mvn -f server/compatibility/reference/pom.xml prepare-package` fills target/lib.
--->
+<!-- The reference server (Pravega 0.13.0 from Maven Central), for compatibility tests and comparative benchmarks. Not part of the build, to
+     keep it off Headrace's class path. To populate target/lib, run `mvn -f server/compatibility/reference/pom.xml prepare-package`. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>

@@ -23,9 +23,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A program of the reactive client, on the class path of the packaged server: a member of reader groups, among other things.
- * Arguments: the controller and a stream. Each line of its input is a command; it prints one line or more for each, and
- * {@code ok} or what went wrong behind them. Events that are read come in between, whenever they come.
+ * Drives reader groups and revisioned streams with the reactive client, on the packaged server's class path. Arguments:
+ * the controller URI and a stream. Reads one command per input line and prints its output, followed by {@code ok} or
+ * the error. Events are printed as they arrive and may be interleaved with command output.
  */
 public final class GroupPeer {
     private static final HexFormat HEX = HexFormat.of();
@@ -60,21 +60,29 @@ public final class GroupPeer {
             case "checkpoint" -> print(group(words[1]).checkpoint(words[2]).blockingGet());
             case "checkpoint-from" -> print(Checkpoint.fromBytes(HEX.parseHex(words[1])));
             case "reset" ->
-                group(words[1]).resetTo(Checkpoint.fromBytes(HEX.parseHex(words[2]))).blockingAwait();
+                group(words[1])
+                        .resetTo(Checkpoint.fromBytes(HEX.parseHex(words[2])))
+                        .blockingAwait();
             case "cuts" ->
-                group(words[1]).streamCuts().blockingGet().values().forEach(cut -> System.out.println("cut " + cut.toText()));
+                group(words[1])
+                        .streamCuts()
+                        .blockingGet()
+                        .values()
+                        .forEach(cut -> System.out.println("cut " + cut.toText()));
             case "offline" ->
                 group(words[1])
                         .readerOffline(words[2], Position.fromBytes(HEX.parseHex(words[3])))
                         .blockingAwait();
-            case "unread" -> System.out.println("bytes " + group(words[1]).unreadBytes().blockingGet());
+            case "unread" ->
+                System.out.println("bytes " + group(words[1]).unreadBytes().blockingGet());
             case "readers" ->
                 System.out.println(
                         "readers " + String.join(",", group(words[1]).readers().blockingGet()));
             case "compact-log" -> log().truncate(Revision.parse(words[1])).blockingAwait();
             case "entries" ->
                 log().read(Revision.parse(words[1]))
-                        .blockingForEach(entry -> System.out.println("entry " + entry.value() + " " + entry.revision()));
+                        .blockingForEach(
+                                entry -> System.out.println("entry " + entry.value() + " " + entry.revision()));
             case "oldest" -> System.out.println("revision " + log().oldest().blockingGet());
             case "write-if" ->
                 System.out.println("revision "
@@ -82,10 +90,16 @@ public final class GroupPeer {
                                 .map(Revision::toString)
                                 .defaultIfEmpty("none")
                                 .blockingGet());
-            case "mark" -> System.out.println("revision " + log().mark().map(Revision::toString).defaultIfEmpty("none").blockingGet());
+            case "mark" ->
+                System.out.println("revision "
+                        + log().mark()
+                                .map(Revision::toString)
+                                .defaultIfEmpty("none")
+                                .blockingGet());
             case "move-mark" ->
-                System.out.println(
-                        "moved " + log().compareAndSetMark(revision(words[1]), revision(words[2])).blockingGet());
+                System.out.println("moved "
+                        + log().compareAndSetMark(revision(words[1]), revision(words[2]))
+                                .blockingGet());
             default -> throw new IllegalArgumentException(words[0]);
         }
     }
@@ -115,7 +129,10 @@ public final class GroupPeer {
     private void read(ReaderGroup group, String reader) {
         Disposable unused = group.reader(reader, Serializers.utf8())
                 .events()
-                .subscribe(GroupPeer::print, cause -> System.out.println("ended " + cause), () -> System.out.println("ended"));
+                .subscribe(
+                        GroupPeer::print,
+                        cause -> System.out.println("ended " + cause),
+                        () -> System.out.println("ended"));
     }
 
     private static void print(Event<String> event) {

@@ -27,8 +27,8 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A program of the reactive client, on the class path of the packaged server. Arguments: the controller, what to do, the
- * stream, and what that needs. Prints one line for each result.
+ * Runs one command with the reactive client, on the packaged server's class path. Arguments: the controller URI, the
+ * command, the stream and any command arguments. Prints one line per result.
  */
 public final class Peer {
     private final HeadraceClient client;
@@ -63,7 +63,7 @@ public final class Peer {
         }
     }
 
-    /** Events {@code key/number} from one number on, for seven keys. */
+    /** Generates {@code key/number} events across seven keys, starting at {@code first}. */
     private Flowable<String> events(int first, int count) {
         return Flowable.range(first, count).map(i -> i % 7 + "/" + i);
     }
@@ -80,15 +80,17 @@ public final class Peer {
                 .blockingAwait();
     }
 
-    /** Events of x, of the sizes that the arguments say. */
+    /** Writes one event for each size in the arguments. */
     private void writeSizes(String[] args) {
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         for (int i = 3; i < args.length; i++) {
-            writer.write("k", "x".repeat(Integer.parseInt(args[i]))).ignoreElement().blockingAwait();
+            writer.write("k", "x".repeat(Integer.parseInt(args[i])))
+                    .ignoreElement()
+                    .blockingAwait();
         }
     }
 
-    /** Value, pointer as text and bytes, position as bytes. */
+    /** Prints each event's value, pointer (as text and bytes) and position (as bytes). */
     private void read(ReadFrom from) {
         EventReader<String> reader = client.reader(stream, Serializers.utf8())
                 .from(from)
@@ -106,24 +108,27 @@ public final class Peer {
                 hex.formatHex(event.position().toBytes())));
     }
 
-    /** The tail as text and as bytes. */
+    /** Prints the tail stream cut as text and as bytes. */
     private void tail() {
         StreamCut tail = client.administration().tail(stream).blockingGet();
         System.out.println(tail.toText() + " " + HexFormat.of().formatHex(tail.toBytes()));
     }
 
-    /** So many bytes, each of which is its own offset. */
+    /** Writes a byte range in which each byte is the low byte of its offset. */
     private void bytesWrite(int from, int to) {
         byte[] bytes = new byte[to - from];
         for (int i = 0; i < bytes.length; i++) {
             bytes[i] = (byte) (from + i);
         }
         client.byteWriter(stream)
-                .writeAll(Flowable.just(ByteBuffer.wrap(bytes, 0, 10).slice(), ByteBuffer.wrap(bytes, 10, bytes.length - 10)))
+                .writeAll(Flowable.just(
+                        ByteBuffer.wrap(bytes, 0, 10).slice(), ByteBuffer.wrap(bytes, 10, bytes.length - 10)))
                 .blockingAwait();
     }
 
-    /** The head, the tail, how many bytes from the given one on are not their own offset, and where they end. */
+    /**
+     * Reads from the given offset, then prints the head, the tail, the number of mismatched bytes and the end offset.
+     */
     private void bytesRead(long from) {
         ByteStreamReader reader = client.byteReader(stream);
         long tail = reader.tailOffset().blockingGet();
@@ -136,7 +141,7 @@ public final class Peer {
         System.out.println(reader.headOffset().blockingGet() + " " + tail + " " + state[1] + " " + state[0]);
     }
 
-    /** Events that say their times, 1 and so on; each time is noted when its event is durable. */
+    /** Writes events containing their timestamps, starting at 1, and notes each timestamp once its event is durable. */
     private void writeTimes(int count) {
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         Flowable.rangeLong(1, count)
@@ -147,7 +152,7 @@ public final class Peer {
                 .blockingAwait();
     }
 
-    /** Each event, and the ends of the window that it is in, or a dash for one that there is not. */
+    /** Prints each event with its time window bounds, using a dash for a missing bound. */
     private void readWindows() {
         EventReader<String> reader = client.reader(stream, Serializers.utf8())
                 .until(client.administration().tail(stream).blockingGet());
@@ -161,15 +166,17 @@ public final class Peer {
         return time.map(known -> Long.toString(known.toEpochMilli())).orElse("-");
     }
 
-    /** Segment, start and end of all ranges. */
+    /** Prints the segment ID, start offset and end offset of each range. */
     private void ranges() {
         client.reader(stream, Serializers.utf8())
                 .ranges()
-                .blockingForEach(range -> System.out.println(
-                        range.segmentId() + " " + range.fromOffset() + " " + range.toOffset()));
+                .blockingForEach(range ->
+                        System.out.println(range.segmentId() + " " + range.fromOffset() + " " + range.toOffset()));
     }
 
-    /** The events of ranges of which three arguments each say segment, start and end. */
+    /**
+     * Prints the events in the given ranges. Each range takes three arguments: segment ID, start offset and end offset.
+     */
     private void readRange(String[] args) {
         EventReader<String> reader = client.reader(stream, Serializers.utf8());
         for (int i = 3; i < args.length; i += 3) {
@@ -179,7 +186,7 @@ public final class Peer {
         }
     }
 
-    /** Keys of four and two characters, values are texts. */
+    /** Opens the table, with 4-character primary keys, 2-character secondary keys and string values. */
     private KeyValueTable<String, String> table() {
         return client.table(
                 TableName.of(stream.toString()),
@@ -193,7 +200,7 @@ public final class Peer {
         return StandardCharsets.UTF_8.decode(bytes).toString();
     }
 
-    /** Makes the table if need be, and gives each key of the arguments its own name as a value. Prints the versions. */
+    /** Creates the table if necessary, puts a value derived from each given key, and prints the versions. */
     private void tablePut(String[] args) {
         client.administration()
                 .createTable(TableName.of(stream.toString()), TableConfiguration.of(4, 4, 2))
@@ -205,16 +212,17 @@ public final class Peer {
         }
     }
 
-    /** Key, value and version of all entries. */
+    /** Prints the key, value and version of each entry. */
     private void tableRead() {
         table().entries(TableRange.all())
-                .blockingForEach(entry ->
-                        System.out.println(entry.key() + " " + entry.value() + " " + entry.version()));
+                .blockingForEach(
+                        entry -> System.out.println(entry.key() + " " + entry.value() + " " + entry.version()));
     }
 
-    /** Changes a key that has a version, then removes another that has another. */
+    /** Updates one key and removes another, each conditional on the given version. */
     private void tableChange(String[] args) {
-        System.out.println(table().putIfVersion(args[3], "changed", TableVersion.parse(args[4])).blockingGet());
+        System.out.println(table().putIfVersion(args[3], "changed", TableVersion.parse(args[4]))
+                .blockingGet());
         table().removeIfVersion(args[5], TableVersion.parse(args[6])).blockingAwait();
     }
 }

@@ -7,16 +7,16 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Blocks until a future completes. Only for the main thread and the shutdown thread. */
+/** Blocks until a future completes. Use only on the main thread and the shutdown thread. */
 public final class Await {
 
     private Await() {}
 
     /**
-     * The result of a future.
+     * Waits for a future and returns its result.
      *
-     * @param what is waited for, such as {@code opening the partitions}
-     * @throws StartException if it failed, with its cause, or did not end in time
+     * @param what describes the operation in error messages, such as {@code opening the partitions}
+     * @throws StartException if the future fails or the timeout expires
      */
     public static <T> T result(String what, Future<T> future, Duration limit) throws InterruptedException {
         try {
@@ -24,7 +24,7 @@ public final class Await {
         } catch (ExecutionException e) {
             throw new StartException(what + " failed: " + e.getCause(), e.getCause());
         } catch (TimeoutException e) {
-            throw new StartException(what + " took longer than " + limit.toSeconds() + " s", e);
+            throw new StartException(what + " timed out after " + limit.toSeconds() + " s", e);
         }
     }
 }

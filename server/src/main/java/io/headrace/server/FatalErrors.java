@@ -5,35 +5,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles failures that nobody expected, in our code or a library's: after an {@link Error} the process ends at once.
- * Everything that was acknowledged is durable, so a restart is safe; going on with a broken invariant is not.
+ * Handles unexpected failures in Headrace or its libraries. An {@link Error} halts the process immediately: all
+ * acknowledged data is durable, so a restart is safe, whereas continuing with a broken invariant is not.
  */
 public final class FatalErrors {
     private static final Logger LOG = LoggerFactory.getLogger(FatalErrors.class);
 
-    /** Exit code of a process that ended itself: "internal software error" of sysexits.h. */
+    /** Exit code after a fatal error ({@code EX_SOFTWARE} in sysexits.h). */
     static final int EXIT_CODE = 70;
 
     private FatalErrors() {}
 
-    /** An {@link Error} is fatal; an exception that nobody caught is logged with its trace. */
+    /** Logs an uncaught throwable with its stack trace, and halts the process if it is an {@link Error}. */
     public static void handle(String where, Throwable cause) {
         if (cause instanceof Error) {
             try {
-                LOG.error("fatal error in {}: the process ends", where, cause);
+                LOG.error("Fatal error in {}; halting the process", where, cause);
             } finally {
                 Runtime.getRuntime().halt(EXIT_CODE);
             }
         }
-        LOG.error("unexpected failure in {}", where, cause);
+        LOG.error("Uncaught exception in {}", where, cause);
     }
 
-    /** Ends the process because only a restart can help. */
+    /** Halts the process after a failure that requires a restart. */
     public static void endNow(String reason) {
-        halt(reason + ": the process ends, a restart recovers all that was acknowledged");
+        halt("Fatal error: " + reason + "; halting the process. A restart recovers all acknowledged data");
     }
 
-    /** Logs the message and ends the process, for faults that a restart does not cure. */
+    /** Logs the message and halts the process. Use for failures that a restart does not fix. */
     public static void halt(String message) {
         try {
             LOG.error("{}", message);

@@ -4,11 +4,11 @@ package io.headrace.server;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads classes and libraries on a second processor, while the first one goes on with the start. Whatever fails here fails again where it
- * is needed, and is reported there.
+ * Loads classes and native libraries on a background thread to speed up startup. Failures are ignored, because they
+ * recur and are reported on first use.
  */
 public final class Preload {
-    /** Loads nothing. */
+    /** A no-op instance. */
     public static final Preload NONE = new Preload(null);
 
     private final @Nullable Thread thread;
@@ -17,7 +17,7 @@ public final class Preload {
         this.thread = thread;
     }
 
-    /** Runs {@code work} on a thread of its own. */
+    /** Runs {@code work} on a new daemon thread. */
     public static Preload begin(Runnable work) {
         Thread thread = new Thread(work, "preload");
         thread.setDaemon(true);
@@ -26,7 +26,10 @@ public final class Preload {
         return new Preload(thread);
     }
 
-    /** To be called before what it loads is used: two threads that initialize the same classes can deadlock. */
+    /**
+     * Waits for preloading to finish. Call before using the preloaded classes, because concurrent class initialization
+     * can deadlock.
+     */
     public void await() throws InterruptedException {
         if (thread != null) {
             thread.join();

@@ -11,27 +11,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running server, from its start to its end.
+ * Manages the lifecycle of a running server.
  *
- * @param <A> the addresses where it is found
+ * @param <A> the type that holds the server's addresses
  */
 public final class Server<A> {
     private static final Logger LOG = LoggerFactory.getLogger(Server.class);
 
-    /** Time limit for the whole shutdown, whatever the limits of its parts. */
+    /** Overall shutdown timeout, independent of the timeouts of individual components. */
     private static final Duration END_LIMIT = Duration.ofSeconds(9);
 
     /**
-     * One for every two processors: the other half is for the bookie, long-term storage and the kernel. Work that stays on
-     * one loop need not wake another thread: on two processors, a value is read from a table in 0.09 ms with one loop, and
-     * in up to 0.15 with two.
+     * One event loop per two CPUs, which leaves the rest to the bookie, long-term storage and the kernel. Work that
+     * stays on one loop avoids a thread wake-up: on two CPUs, a table read takes 0.09 ms with one loop and up to 0.15
+     * ms with two.
      */
     public static final int EVENT_LOOPS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
 
-    /** Puts a server together. */
+    /** Creates and wires the components of a server. */
     @FunctionalInterface
     public interface Composition<A> {
-        /** Starts everything, each part remembered to be ended; returns when it serves. */
+        /** Starts all components, registers them for shutdown, and blocks until the server is ready. */
         A compose(Started started) throws IOException, InterruptedException;
     }
 
@@ -45,9 +45,9 @@ public final class Server<A> {
     }
 
     /**
-     * Starts a server; returns when it serves.
+     * Starts a server and blocks until it is ready.
      *
-     * @throws StartException if it cannot; nothing is left running
+     * @throws StartException if startup fails; components that were already started are stopped
      */
     public static <A> Server<A> start(Composition<A> composition) {
         Started started = new Started();
@@ -56,7 +56,7 @@ public final class Server<A> {
         } catch (InterruptedException e) {
             started.end();
             Thread.currentThread().interrupt();
-            throw new StartException("the start was interrupted", e);
+            throw new StartException("startup was interrupted", e);
         } catch (IOException | RuntimeException e) {
             started.end();
             throw StartException.of(e);
@@ -64,46 +64,45 @@ public final class Server<A> {
     }
 
     public static VertxOptions vertxOptions() {
-        // Vert.x would make a cache directory for files of the class path. None are used, and the directory would
-        // outlive a kill.
+        // By default, Vert.x creates a cache directory for classpath files. It is not needed and would be left behind
+        // after a kill.
         FileSystemOptions files =
                 new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false);
         return new VertxOptions().setEventLoopPoolSize(EVENT_LOOPS).setFileSystemOptions(files);
     }
 
-    /** Where clients find it. */
+    /** Returns the addresses that clients connect to. */
     public A addresses() {
         return addresses;
     }
 
-    /** Waits until {@link #end} has done its work. */
+    /** Blocks until {@link #end} has completed. */
     public void awaitEnd() throws InterruptedException {
         ended.await();
     }
 
     /**
-     * Ends the server; returns when everything has ended. If that takes longer than {@link #END_LIMIT}, the process is
-     * halted.
+     * Stops the server and blocks until shutdown completes. Halts the process if shutdown exceeds {@link #END_LIMIT}.
      */
     public void endOrHalt() {
-        Thread limit = new Thread(this::haltIfLate, "end-limit");
+        Thread limit = new Thread(this::haltIfLate, "shutdown-watchdog");
         limit.setDaemon(true);
         limit.start();
         end();
     }
 
-    /** Ends the server, however long that takes: for a process that has more to do. */
+    /** Stops the server without an overall timeout. Use when the process must outlive the server. */
     public void end() {
-        LOG.info("ending");
+        LOG.info("Shutting down");
         started.end();
-        LOG.info("ended");
+        LOG.info("Shutdown complete");
         ended.countDown();
     }
 
     private void haltIfLate() {
         try {
             if (!ended.await(END_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-                FatalErrors.endNow("the end took longer than " + END_LIMIT.toSeconds() + " s");
+                FatalErrors.endNow("shutdown timed out after " + END_LIMIT.toSeconds() + " s");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -7,7 +7,7 @@ import io.headrace.verticles.zookeeper.ClusterException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The server cannot start. The message is one line for the person who started it, and says what to do. */
+/** Thrown when the server cannot start. The message is a single line for the operator and includes the remedy. */
 public final class StartException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -15,12 +15,12 @@ public final class StartException extends RuntimeException {
         this(message, null);
     }
 
-    /** @param cause shown in the log at debug level */
+    /** Creates an exception whose cause is logged at debug level only. */
     public StartException(String message, @Nullable Throwable cause) {
         super(message, cause);
     }
 
-    /** Keeps the message of a failure if it is meant for people, else says what failed. */
+    /** Wraps a startup failure, keeping its message if that message is already user-facing. */
     public static StartException of(Exception e) {
         if (e instanceof StartException known) {
             return known;
@@ -34,10 +34,10 @@ public final class StartException extends RuntimeException {
                             + "): free some space, or choose another directory with --data",
                     e);
         }
-        return new StartException("the server cannot start: " + e + "; with --log-level debug the log says more", e);
+        return new StartException("failed to start the server: " + e + "; run with --log-level debug for details", e);
     }
 
-    /** Whether a write failed for lack of space. */
+    /** Returns whether the exception indicates a full disk. */
     public static boolean isFull(Exception e) {
         return e instanceof IOException && String.valueOf(e.getMessage()).contains("No space left on device");
     }

@@ -6,11 +6,11 @@ import java.util.Deque;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Remembers which parts have been started, and ends them in reverse order. Used by one thread at a time. */
+/** Tracks started components and stops them in reverse order. Not thread-safe. */
 public final class Started {
     private static final Logger LOG = LoggerFactory.getLogger(Started.class);
 
-    /** Ends one thing; may block. */
+    /** Stops one component. May block. */
     @FunctionalInterface
     public interface Ending<T> {
         void end(T what) throws Exception;
@@ -20,7 +20,7 @@ public final class Started {
 
     private final Deque<Part> parts = new ArrayDeque<>();
 
-    /** Remembers to end {@code what}, which runs already; returns it. */
+    /** Registers a running component for shutdown and returns it. */
     public <T> T add(String name, T what, Ending<T> ending) {
         parts.push(new Part(name, () -> {
             try {
@@ -28,21 +28,24 @@ public final class Started {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             } catch (Exception e) {
-                // What was acknowledged is durable: nothing is lost by an end that is not clean.
-                LOG.warn("{} did not end cleanly: {}", name, e.toString());
-                LOG.debug("{} did not end cleanly", name, e);
+                // Acknowledged data is durable, so an unclean shutdown loses nothing.
+                LOG.warn("Failed to stop {} cleanly: {}", name, e.toString());
+                LOG.debug("Failed to stop {} cleanly", name, e);
             }
         }));
         return what;
     }
 
-    /** Ends everything, the newest first; whatever fails does not keep the rest from being ended. */
+    /**
+     * Stops all components in reverse start order. A failure does not prevent the remaining components from being
+     * stopped.
+     */
     public void end() {
         while (!parts.isEmpty()) {
             Part part = parts.pop();
             long start = System.nanoTime();
             part.ending.run();
-            LOG.debug("ended {} in {} ms", part.name, (System.nanoTime() - start) / 1_000_000);
+            LOG.debug("Stopped {} in {} ms", part.name, (System.nanoTime() - start) / 1_000_000);
         }
     }
 }

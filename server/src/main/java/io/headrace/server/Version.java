@@ -3,12 +3,12 @@ package io.headrace.server;
 
 import java.util.Objects;
 
-/** Which build this is. */
+/** Provides the build version. */
 public final class Version {
 
     private Version() {}
 
-    /** As in the manifest of the jar; {@code development} when run from class files. */
+    /** Returns the version from the JAR manifest, or {@code development} when running from class files. */
     public static String current() {
         return Objects.requireNonNullElse(Version.class.getPackage().getImplementationVersion(), "development");
     }

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Administration of the packaged server over HTTP. Each test has a scope of its own. */
+/** Tests the HTTP admin API of the packaged server. Each test uses a separate scope. */
 final class AdminApiIT {
     private static final String FIXED = """
             {"streamName": "a", "scalingPolicy": {"type": "FIXED_NUM_SEGMENTS", "minSegments": 2}}""";
@@ -162,7 +162,7 @@ final class AdminApiIT {
         problem(404, "no stream life/a", "GET", "/v1/scopes/life/streams/a/scaling", "");
     }
 
-    /** Pravega's own classes refuse a field that they do not know. */
+    /** Pravega's model classes reject unknown fields. */
     @Test
     void aReaderGroupHasTheFieldsThatPravegaGivesIt() throws Exception {
         scope("groups");
@@ -273,12 +273,12 @@ final class AdminApiIT {
         problem(400, "not below", "POST", path, policy + retention + ", \"value\": 2, \"maxValue\": 1}}");
         problem(413, "at most 65536 bytes", "POST", path, " ".repeat(70_000));
         problem(405, "PATCH", "PATCH", path, "");
-        problem(404, "nothing at this path", "GET", "/v2", "");
+        problem(404, "no resource exists at this path", "GET", "/v2", "");
         assertThat(statusLine("/v1/scopes/s/streams/%5/scaling")).isEqualTo("HTTP/1.1 400 Bad Request");
         assertThat(get(path).getJsonArray("streams")).isEmpty();
     }
 
-    /** Of the answer to a request that no client library sends. */
+    /** Sends a raw request, which client libraries would reject, and returns the response's status line. */
     private static String statusLine(String path) throws Exception {
         URI uri = URI.create("http://" + address);
         try (Socket socket = new Socket(uri.getHost(), uri.getPort())) {

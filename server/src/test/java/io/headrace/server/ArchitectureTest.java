@@ -38,7 +38,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
-/** Who may know whom, and what nobody may do. */
+/** Enforces module dependencies and forbids certain APIs. */
 @AnalyzeClasses(packages = "io.headrace", importOptions = ImportOption.DoNotIncludeTests.class)
 final class ArchitectureTest {
     private static final Predicate<String> TRANSPORT = Pattern.compile(
@@ -95,7 +95,7 @@ final class ArchitectureTest {
             .dependOnClassesThat()
             .resideInAnyPackage("io.vertx..", "org.apache..", "io.netty.channel..", "java.net..");
 
-    /** Rules and tokens; the faces bring them together with sockets. */
+    /** The security module contains only rules and tokens; the listeners apply them to connections. */
     @ArchTest
     static final ArchRule SECURITY_IS_FREE_OF_PLATFORMS = noClasses()
             .that()
@@ -140,7 +140,7 @@ final class ArchitectureTest {
             .dependOnClassesThat()
             .resideInAnyPackage("software.amazon..");
 
-    /** What users of the client see is the client's own, the JDK's or RxJava's. */
+    /** The public client API exposes only client, JDK and RxJava types. */
     @ArchTest
     static final ArchRule THE_CLIENT_SHOWS_NO_TRANSPORT = noCodeUnits()
             .that()
@@ -148,18 +148,18 @@ final class ArchitectureTest {
             .resideInAPackage("io.headrace.client")
             .and()
             .arePublic()
-            .should(new ArchCondition<>("show a type of the transport") {
+            .should(new ArchCondition<>("expose a transport type") {
                 @Override
                 public void check(JavaCodeUnit method, ConditionEvents events) {
                     Stream.concat(Stream.of(method.getReturnType()), method.getParameterTypes().stream())
                             .flatMap(type -> type.getAllInvolvedRawTypes().stream())
                             .filter(type -> TRANSPORT.test(type.getPackageName()))
                             .forEach(type -> events.add(new SimpleConditionEvent(
-                                    method, true, method.getFullName() + " shows " + type.getName())));
+                                    method, true, method.getFullName() + " exposes " + type.getName())));
                 }
             });
 
-    /** Which storage it is, an address says: the rest of the program sees the port. */
+    /** The storage implementation is selected by URI, so other modules use only the interface. */
     @ArchTest
     static final ArchRule OTHERS_KNOW_THE_PORT_TO_STORAGES_ONLY = noClasses()
             .that()
@@ -185,7 +185,7 @@ final class ArchitectureTest {
             .dependOnClassesThat()
             .resideInAPackage("java.util.concurrent.locks");
 
-    /** Budgets are shared by threads, so they are not for state machines. */
+    /** Budgets are shared between threads, so state machines must not use them. */
     @ArchTest
     static final ArchRule ENGINE_KNOWS_NO_THREADS = noClasses()
             .that()
@@ -214,7 +214,7 @@ final class ArchitectureTest {
     static final ArchRule NOBODY_READS_SERIALIZED_OBJECTS =
             noClasses().should().dependOnClassesThat().haveFullyQualifiedName("java.io.ObjectInputStream");
 
-    /** State machines get time and randomness as parameters, so that they run under simulation. */
+    /** Time and randomness are injected into state machines so that they can run in the simulator. */
     @ArchTest
     static final ArchRule ENGINE_ASKS_NO_CLOCK = noClasses()
             .that()
@@ -233,17 +233,16 @@ final class ArchitectureTest {
             .dependOnClassesThat()
             .areAssignableTo(ThreadLocalRandom.class);
 
-    /** The compiler checks for null only where a package asks for it, which is in the package-info.java it must have. */
-    /** Names that two classes have: one thing on either side of a border, over which neither may know the other. */
+    /** Class names that may occur twice, because two independent modules model the same concept. */
     private static final Set<String> SHARED_NAMES = Stream.of(
-                    // Values of the client's API, and as the log keeps them.
+                    // Client API values and their persisted counterparts.
                     "ReaderGroupConfiguration RetentionPolicy ScalingPolicy SegmentRange StreamConfiguration StreamCut StreamName",
                     "TableConfiguration TableEntry TableKey Watermark",
-                    // Replies on the wire, and from a partition.
+                    // Wire replies and partition replies.
                     "SegmentReply TableReply",
-                    // What the client and long-term storage need, too; they work without the engine.
+                    // Also needed by the client and long-term storage, which do not depend on the engine.
                     "Callback Done Loop",
-                    // The field's word for two things: of a reader group, and of a log.
+                    // The standard term for both reader group checkpoints and log checkpoints.
                     "Checkpoint")
             .flatMap(names -> Stream.of(names.split(" ")))
             .collect(Collectors.toSet());
@@ -258,6 +257,7 @@ final class ArchitectureTest {
                 .isSubsetOf(SHARED_NAMES);
     }
 
+    /** The compiler checks nullness only in packages that opt in through package-info.java. */
     @ArchTest
     static void everyPackageSaysWhatLivesInIt(JavaClasses all) {
         classes()
@@ -283,7 +283,7 @@ final class ArchitectureTest {
                 return waits.contains(call.getName())
                         && (owner.isAssignableTo(Future.class)
                                 || owner.isAssignableTo(Thread.class)
-                                // Atomics have a get, too, which waits for nobody.
+                                // Match exact packages, because get() on atomics does not block.
                                 || owner.getPackageName().equals("java.util.concurrent")
                                 || owner.getPackageName().equals("java.util.concurrent.locks")
                                 || (owner.isEquivalentTo(Object.class)

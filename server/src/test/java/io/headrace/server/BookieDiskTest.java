@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class BookieDiskTest {
     private static final int SESSION_MILLIS = 30_000;
 
-    /** Of a disk of 200 MiB, less than an eighth. */
+    /** Less than one eighth of the 200 MiB disk. */
     private static final int LITTLE = 15 << 20;
 
     @Test
@@ -53,7 +53,7 @@ final class BookieDiskTest {
         }
     }
 
-    /** Bookies that clients do not write to. */
+    /** Returns the read-only bookies. */
     private static List<String> readOnly(ZooKeeper client) throws Exception {
         return client.getChildren("/ledgers/available/readonly", false);
     }

@@ -32,13 +32,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How a node behaves, and what it reports, when bookies are full or missing. */
+/** Tests node behaviour and health reporting when bookies are full or missing. */
 @Tag("long")
 @Timeout(180)
 final class BookieFaultsTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
-    /** 128 MiB of the writer's events. */
+    /** Equivalent to 128 MiB. */
     private static final int MORE_EVENTS = 2_048;
 
     private static final int PARTITIONS = 5;
@@ -46,7 +46,7 @@ final class BookieFaultsTest {
     @TempDir
     private Path directory;
 
-    /** In the order in which they are closed. */
+    /** Resources in closing order. */
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
 
     private TestZooKeeper zooKeeper;

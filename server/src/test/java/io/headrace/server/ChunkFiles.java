@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What happens to the chunks of a server in a directory, as far as looks at it show. */
+/** Tracks changes to a server's chunk files by polling their directory. */
 final class ChunkFiles {
     private static final Pattern CHUNK = Pattern.compile("segments-\\d+-\\p{XDigit}{16}/\\d+-\\d+\\.rec");
 
@@ -27,7 +27,7 @@ final class ChunkFiles {
         this.directory = directory;
     }
 
-    /** What happened so far does not count any more. */
+    /** Makes the current files the new baseline. */
     void forget() throws IOException {
         seen.clear();
         before = list();
@@ -44,18 +44,18 @@ final class ChunkFiles {
         return now.size();
     }
 
-    /** Whether there are chunks that had not been there. */
+    /** Returns whether any chunk has appeared since the baseline. */
     boolean haveGrown() {
         return seen.stream().anyMatch(chunk -> !before.containsKey(chunk));
     }
 
-    /** Whether there is a new chunk that has more than so many bytes. */
+    /** Returns whether a new chunk is larger than {@code bytes}. */
     boolean wereJoined(long bytes) {
         return now.entrySet().stream()
                 .anyMatch(chunk -> chunk.getValue() > bytes && !before.containsKey(chunk.getKey()));
     }
 
-    /** Whether a chunk is gone that had been there. */
+    /** Returns whether a previously observed chunk has been deleted. */
     boolean wereDeleted() {
         return !now.keySet().containsAll(seen);
     }
@@ -65,7 +65,7 @@ final class ChunkFiles {
         try (Stream<Path> found = Files.walk(directory)) {
             files = found.toList();
         } catch (UncheckedIOException e) {
-            // Something was deleted meanwhile.
+            // A file was deleted during the walk.
             return now;
         }
         Map<String, Long> chunks = new HashMap<>();
@@ -75,7 +75,7 @@ final class ChunkFiles {
                 try {
                     chunks.put(name, Files.size(file));
                 } catch (NoSuchFileException e) {
-                    // As above.
+                    // The file was deleted after the walk.
                 }
             }
         }

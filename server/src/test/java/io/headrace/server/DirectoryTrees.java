@@ -32,7 +32,7 @@ public final class DirectoryTrees {
         copy(backup, target);
     }
 
-    /** The regular files of a tree that no process is changing, sorted. */
+    /** Returns the regular files in a tree, sorted. The tree must not be modified concurrently. */
     public static List<Path> files(Path root) throws IOException {
         return walk(root).stream().filter(Files::isRegularFile).sorted().toList();
     }

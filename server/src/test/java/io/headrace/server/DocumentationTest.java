@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What one page of the documentation says of another. */
+/** Checks documentation links and page sizes. */
 final class DocumentationTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final int MOST_README_BYTES = 10 * 1024;
@@ -41,7 +41,7 @@ final class DocumentationTest {
         assertThat(broken).isEmpty();
     }
 
-    /** Who looks for an answer must find it there, not in the middle of a manual. */
+    /** The entry pages must stay easy to scan and not grow into manuals. */
     @Test
     void theFrontPagesAreShort() throws IOException {
         assertThat(Files.size(ROOT.resolve("README.md"))).isLessThanOrEqualTo(MOST_README_BYTES);
@@ -50,7 +50,16 @@ final class DocumentationTest {
 
     private static List<Path> pages() throws IOException {
         List<Path> pages = new ArrayList<>();
-        for (String folder : List.of("", "docs", "docs/guides", "docs/operations", "docs/reference", "benchmarks", "server/compatibility", "server/conf", "findings")) {
+        for (String folder : List.of(
+                "",
+                "docs",
+                "docs/guides",
+                "docs/operations",
+                "docs/reference",
+                "benchmarks",
+                "server/compatibility",
+                "server/conf",
+                "findings")) {
             try (Stream<Path> files = Files.list(ROOT.resolve(folder))) {
                 files.filter(file -> file.toString().endsWith(".md")).forEach(pages::add);
             }
@@ -58,7 +67,7 @@ final class DocumentationTest {
         return pages;
     }
 
-    /** As GitHub makes them. */
+    /** Returns the heading anchors as GitHub generates them. */
     private static List<String> anchors(Path page) throws IOException {
         return HEADING.matcher(Files.readString(page))
                 .results()

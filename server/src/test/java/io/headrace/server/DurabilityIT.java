@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a server has acknowledged is there after {@code kill -9}, in order, and nothing else is. */
+/** Verifies that acknowledged events survive {@code kill -9} in order, and that no spurious events appear. */
 @Timeout(300)
 final class DurabilityIT {
     private static final StreamName STREAM = new StreamName("durability", "events");
@@ -35,7 +35,7 @@ final class DurabilityIT {
     private static final int KILLS = 3;
     private static final int EVENTS_BEFORE_KILL = 6000;
 
-    /** So much that one append is several frames of the log. */
+    /** Large enough for one append to span several log frames. */
     private static final int LARGE_BYTES = 3 << 20;
 
     private static final int LARGE_PAUSE_MILLIS = 30;
@@ -88,7 +88,7 @@ final class DurabilityIT {
                 assertThat(added).isEqualTo(events.subList(0, added.size()));
                 stored = now;
             }
-            // That it goes on also says that the segment ends with a whole append.
+            // The writer can resume only if the segment ends with a complete append.
             long before = large.acknowledged();
             while (large.acknowledged() < before + LARGE_BEFORE_KILL) {
                 TimeUnit.MILLISECONDS.sleep(5);
@@ -115,7 +115,7 @@ final class DurabilityIT {
         }
     }
 
-    /** Writes until the server is gone. */
+    /** Writes events until the server is killed. */
     private static CompletableFuture<Throwable> write(
             HeadraceClient client, List<String> events, AtomicInteger acknowledged) {
         var writer = client.writer(
@@ -128,7 +128,9 @@ final class DurabilityIT {
                                 .ignoreElement(),
                         false,
                         IN_FLIGHT)
-                .subscribe(() -> failure.complete(new IllegalStateException("all was written")), failure::complete);
+                .subscribe(
+                        () -> failure.complete(new IllegalStateException("all events were written before the kill")),
+                        failure::complete);
         return failure;
     }
 

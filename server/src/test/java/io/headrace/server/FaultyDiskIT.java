@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Real file systems on disks that do not answer, or fail. */
+/** Tests the server on real file systems whose disks hang or fail. */
 @Timeout(300)
 final class FaultyDiskIT {
     private static final int MEBIBYTES = 2_048;
@@ -28,7 +28,7 @@ final class FaultyDiskIT {
 
     private final HttpClient http = HttpClient.newHttpClient();
 
-    /** On a file system that cannot allocate blocks ahead. */
+    /** Uses a file system that does not support preallocation. */
     @Test
     void whileNoWriteReturnsTheServerSaysSoAndServesReaders() throws Exception {
         try (SmallDisk disk = SmallDisk.mountExt2(temporary.resolve("disk"), MEBIBYTES)) {
@@ -67,7 +67,7 @@ final class FaultyDiskIT {
         }
     }
 
-    /** Writes go to the system's memory and succeed. What has not reached the disk is gone when that is mounted again. */
+    /** Writes succeed in the page cache, but unsynced data is lost when the disk is remounted. */
     @Test
     void aFailedSyncEndsTheProcessAndNothingAcknowledgedIsLost() throws Exception {
         try (SmallDisk pool = SmallDisk.mount(temporary.resolve("pool"), POOL_MEBIBYTES);
@@ -78,9 +78,9 @@ final class FaultyDiskIT {
                 awaitMore(writer);
                 pool.fill(pool.path().resolve("filler"));
                 assertThat(server.awaitEnd()).as(server.toString()).isEqualTo(FatalErrors.EXIT_CODE);
-                // Seldom the file system's own journal meets the failure first, and then it refuses writes.
+                // Occasionally the file system's journal hits the failure first, which makes the file system read-only.
                 assertThat(server.errorLines())
-                        .anyMatch(line -> line.matches(".*(SyncFailedException|Read-only).*the process ends.*"));
+                        .anyMatch(line -> line.matches(".*(SyncFailedException|Read-only).*halting the process.*"));
                 writer.stop();
                 writer.join();
 

@@ -13,7 +13,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Lets connections to one port of this machine arrive at another, as NAT and containers do. */
+/** Forwards connections from one local port to another, to simulate NAT or container port mapping. */
 public final class Forwarder implements AutoCloseable {
     private final ServerSocket listening;
     private final int target;
@@ -26,19 +26,19 @@ public final class Forwarder implements AutoCloseable {
         this.target = target;
     }
 
-    /** Forwards from a free port. */
+    /** Starts forwarding from an ephemeral port to {@code target}. */
     public static Forwarder to(int target) throws IOException {
         Forwarder forwarder = new Forwarder(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()), target);
         forwarder.threads.execute(forwarder::accept);
         return forwarder;
     }
 
-    /** The port that it listens on. */
+    /** Returns the listening port. */
     public int port() {
         return listening.getLocalPort();
     }
 
-    /** How many connections there have been. */
+    /** Returns the number of connections accepted so far. */
     public int accepted() {
         return accepted.get();
     }
@@ -73,7 +73,7 @@ public final class Forwarder implements AutoCloseable {
             OutputStream out = to.getOutputStream();
             in.transferTo(out);
         } catch (IOException e) {
-            // Closed by one of the two sides.
+            // One side closed the connection.
         }
         end(from);
         end(to);
@@ -84,16 +84,16 @@ public final class Forwarder implements AutoCloseable {
         try {
             socket.close();
         } catch (IOException e) {
-            // It was closed.
+            // Already closed.
         }
     }
 
-    /** Ends all connections; others may come. */
+    /** Closes all open connections but keeps accepting new ones. */
     public void cut() {
         Set.copyOf(open).forEach(this::end);
     }
 
-    /** Ends all connections; there are no more. */
+    /** Closes all connections and stops listening. */
     @Override
     public void close() throws IOException {
         listening.close();

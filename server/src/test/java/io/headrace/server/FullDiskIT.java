@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A disk that fills up under load: writers wait, readers are served, and nothing that was acknowledged is lost. */
+/**
+ * Verifies that when the disk fills up under load, writers are paused, reads continue, and no acknowledged data is
+ * lost.
+ */
 @Timeout(600)
 final class FullDiskIT {
     private static final int SMALL = 300;
@@ -30,10 +33,10 @@ final class FullDiskIT {
     private static final int LARGEST = 4 * LARGER;
     private static final int WRITERS = 4;
 
-    /** Enough to show that a writer goes on; about as much as it has in flight. */
+    /** Enough events to prove progress: roughly a writer's in-flight window. */
     private static final int MORE_EVENTS = 40;
 
-    /** Free bytes with which a server just starts. */
+    /** Just enough free space for the server to start. */
     private static final int LITTLE = 20 << 20;
 
     @TempDir
@@ -57,7 +60,7 @@ final class FullDiskIT {
         }
     }
 
-    /** A writer that does not fill the disk before the test can stop it. */
+    /** Creates a rate-limited writer that cannot fill the disk before the test stops it. */
     private PersistentWriter paced(int number) {
         return new PersistentWriter(() -> addresses.store(), number, 0, 64 << 10, 5);
     }
@@ -99,7 +102,7 @@ final class FullDiskIT {
         server.kill();
         disk.resize(LARGEST);
         startServer();
-        // More than is moved at once to a storage elsewhere, and far less than the journal may have now.
+        // Write more than the flush threshold for remote storage, but far less than the new journal limit.
         try (PersistentWriter deleted = paced(0);
                 StoreClient client = new StoreClient(addresses.store())) {
             eventually(server, () -> storage().getLong("logBytes") > tenth);
@@ -119,7 +122,7 @@ final class FullDiskIT {
         assertNothingLost();
     }
 
-    /** The journal never has its size here, and what is not deleted is in its oldest file. */
+    /** The journal never reaches its size limit in this test, and the live data is in its oldest file. */
     @Test
     void whatIsDeletedInTheJournalBecomesFree() throws Exception {
         server.kill();
@@ -137,7 +140,7 @@ final class FullDiskIT {
         assertNothingLost();
     }
 
-    /** Somebody else takes all the space at once, so that writes fail. */
+    /** Another process suddenly consumes all free space, so writes fail. */
     @Test
     void aDiskThatIsFullToTheLastByteLosesNothing() throws Exception {
         startWriters();
@@ -147,13 +150,13 @@ final class FullDiskIT {
         disk.fill(filler);
         eventually(server, () -> !server.isAlive() || writersWait());
         Files.delete(filler);
-        // While one writer has to connect again the others must not fill it up once more.
+        // Prevent the other writers from filling the disk again while one reconnects.
         disk.resize(LARGEST);
         for (PersistentWriter writer : writers) {
             long before = writer.acknowledged();
             eventually(server, () -> {
                 if (!server.isAlive()) {
-                    // A write had failed, after which storage cannot be trusted before it is recovered.
+                    // After a failed write the server halts, because its storage cannot be trusted until recovery.
                     assertThat(server.awaitEnd()).isEqualTo(FatalErrors.EXIT_CODE);
                     startServer();
                 }
@@ -165,7 +168,7 @@ final class FullDiskIT {
 
     @Test
     void aStartOnANearlyFullDiskServesReadersOrSaysWhatItNeeds() throws Exception {
-        // One after the other: else the fast ones may fill the disk before the slowest has written anything.
+        // Run the writers sequentially, or the fast ones may fill the disk before the slowest writes anything.
         for (int i = 0; i < WRITERS; i++) {
             PersistentWriter writer = paced(i);
             writers.add(writer);

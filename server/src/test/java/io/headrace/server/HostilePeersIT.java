@@ -32,7 +32,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Peers that speak something else: each loses its connection, with a reason in the log, and others do not notice. */
+/**
+ * Verifies that peers that violate the protocol are disconnected with a logged reason, without affecting other clients.
+ */
 @Timeout(300)
 final class HostilePeersIT {
     private static final int TIMEOUT_MILLIS = 60_000;
@@ -76,7 +78,7 @@ final class HostilePeersIT {
         }
     }
 
-    /** Others are served as before, and when one of them ends there is room again. */
+    /** Existing connections are unaffected, and closing one frees capacity. */
     @Test
     void tooManyConnectionsAreRefused() throws Exception {
         try (ServerProcess server =
@@ -108,7 +110,7 @@ final class HostilePeersIT {
         return new Socket(port.host(), port.port());
     }
 
-    /** What is sent, by what the log says then. */
+    /** Returns invalid inputs, keyed by the expected log message. */
     private static Map<String, byte[]> mistakes() {
         return Map.of(
                 "unknown command", garbage(0),
@@ -150,7 +152,7 @@ final class HostilePeersIT {
         return bytes;
     }
 
-    /** Sends bytes; the server must close the connection, whatever it answers before. */
+    /** Sends bytes and asserts that the server closes the connection. Any response is ignored. */
     private static void assertClosed(String address, byte[] bytes) throws IOException {
         Endpoint port = Endpoint.parse(address);
         try (Socket socket = new Socket(port.host(), port.port())) {
@@ -158,7 +160,7 @@ final class HostilePeersIT {
             socket.getOutputStream().write(bytes);
             socket.getInputStream().readAllBytes();
         } catch (SocketException e) {
-            // A reset is as good as an end: the server had not read all.
+            // A reset also counts as closed; it occurs when the server leaves input unread.
             assertThat(e).hasMessageMatching("(?i).*(reset|broken pipe|abort).*");
         }
     }

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A server is killed under load, again and again, while its journal is small: its files are written over, and old data moves to
- * long-term storage. With the profile {@code faults} that happens 200 times, with a report in {@code target/kills.md}.
+ * Repeatedly kills a server under load. The journal is small, so its files are reused and old data moves to long-term
+ * storage. The {@code faults} profile runs 200 kills; the report is written to {@code target/kills.md}.
  */
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 @Tag("long")
@@ -50,7 +50,7 @@ final class KilledServerIT {
         server.close();
     }
 
-    /** On each connection, writers compare what is there with what was acknowledged. */
+    /** On each reconnect, the writers check the stored data against their acknowledgements. */
     @Test
     void nothingAcknowledgedIsEverLost() throws Exception {
         for (int i = 0; i < WRITERS; i++) {
@@ -101,10 +101,10 @@ final class KilledServerIT {
             events += writer.acknowledged();
         }
         Files.writeString(Path.of("target/kills.md"), """
-                # A server that is killed under load
+                # Crash recovery under load
 
-                %d kills; %,d events of 64 KiB were acknowledged, and all of them were there.
-                From a kill until each of %d writers had %d more events acknowledged: %d ms (median), %d ms (longest).
+                %d kills; %,d events of 64 KiB were acknowledged, and none were lost.
+                Time from a kill until each of %d writers had %d more events acknowledged: %d ms (median), %d ms (maximum).
                 """.formatted(
                         KILLS, events, WRITERS, MORE_EVENTS, millis[KILLS / 2], millis[KILLS - 1]));
     }

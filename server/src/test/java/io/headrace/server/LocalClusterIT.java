@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster that one command has started. */
+/** Tests a cluster started with {@code headrace cluster start}. */
 @Timeout(300)
 final class LocalClusterIT {
     private static final int MEMBERS = 7;
@@ -33,11 +33,11 @@ final class LocalClusterIT {
             assertThat(temporary.resolve("data/tier2")).doesNotExist();
             members = ProcessHandle.of(cluster.pid()).orElseThrow().children().toList();
             assertThat(members).hasSize(MEMBERS);
-            // A slow node is asked again, and may then answer that it has done so already.
+            // A request to a slow node is retried, and the retry may find that the resource already exists.
             run("scope", "create", "s", "--if-absent", "--controller", controllers);
             run("stream", "create", "s/t", "--if-absent", "--controller", controllers);
 
-            // The one started last is a node.
+            // The most recently started process is a node.
             ProcessHandle node = members.stream()
                     .reduce((one, other) -> one.pid() > other.pid() ? one : other)
                     .orElseThrow();

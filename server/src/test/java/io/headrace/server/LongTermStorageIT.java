@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Data that moves from the log to files, while the server is killed, and while the files are away. */
+/** Tests tiering to files across server kills and storage outages. */
 @Timeout(600)
 final class LongTermStorageIT {
     private static final int WRITERS = 3;
@@ -35,7 +35,7 @@ final class LongTermStorageIT {
     private static final int KILLS = 4;
     private static final int MORE_EVENTS = 40;
 
-    /** So little that chunks are rolled over, and enough small ones are there to be joined, several times a second. */
+    /** Small enough for chunks to roll over and be merged several times per second. */
     private static final long ROLLOVER_BYTES = 1 << 20;
 
     private static final int EVENT_BYTES = 64 << 10;
@@ -83,7 +83,7 @@ final class LongTermStorageIT {
         }
     }
 
-    /** While data is flushed, chunks are rolled over, joined and deleted, and whole segments, too. */
+    /** Kills the server during flushes, chunk rollovers, merges and deletions, and segment deletions. */
     @Test
     @Tag("long")
     void killsAtAnyMomentLoseNothing() throws Exception {
@@ -119,7 +119,7 @@ final class LongTermStorageIT {
                 brief.assertDeleted(reader);
             }
         }
-        // Nothing is left of what the killed servers had begun.
+        // The killed servers must not leave orphaned chunks.
         eventually(server, () -> chunks.look().count() == report().getInteger("chunks"));
     }
 
@@ -136,7 +136,7 @@ final class LongTermStorageIT {
                     .last()
                     .asString()
                     .startsWith("headrace: ")
-                    .contains("--tier2", "is not the one that the data is in", "mount the right directory");
+                    .contains("--tier2", "does not hold this server's data", "mount the right directory");
         }
         start();
         awaitMore();

@@ -22,14 +22,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Ten thousand segments in one partition of a server with little memory. */
+/** Tests 10,000 segments in a single partition with a small heap. */
 @Timeout(300)
 @Tag("long")
 final class ManySegmentsIT {
     private static final String JAVA_OPTIONS = "-Xms64m -Xmx256m";
     private static final int SEGMENTS = 10_000;
 
-    /** Segments for each connection: a connection has a bound on its writers. */
+    /** Segments per connection, because the number of writers per connection is limited. */
     private static final int GROUP = 2_500;
 
     private static final int IN_FLIGHT = 250;
@@ -81,7 +81,7 @@ final class ManySegmentsIT {
         }
     }
 
-    /** The segments of one connection. */
+    /** The segments that share one connection. */
     private record Group(StoreClient client, int first) {
 
         void create() throws IOException {
@@ -90,7 +90,7 @@ final class ManySegmentsIT {
                     segment -> assertThat(client.read()).isEqualTo(new SegmentCreated(segment, name(segment))));
         }
 
-        /** @param last number of the event before */
+        /** @param last the previous event number */
         void append(long number, long last) throws IOException {
             forEach(
                     segment -> client.send(new SetupAppend(WRITERS + segment, writer(segment), name(segment), "")),

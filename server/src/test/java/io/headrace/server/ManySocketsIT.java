@@ -36,8 +36,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Thousands of WebSockets that wait, and some that ask for much and take nothing, beside a writer at full speed. With the
- * profile {@code sockets} only.
+ * Tests thousands of idle WebSockets and some stalled subscribers with high demand, alongside a writer at full speed.
+ * Runs only with the {@code sockets} profile.
  */
 @Timeout(300)
 @EnabledIfSystemProperty(named = "headrace.sockets.idle", matches = "[1-9][0-9]*")
@@ -48,14 +48,14 @@ final class ManySocketsIT {
     private static final int EVENT_BYTES = 10_000;
     private static final long MIB = 1 << 20;
 
-    /** What is written between two looks at the memory. */
+    /** Bytes written between memory measurements. */
     private static final long STEP_BYTES = 32 * MIB;
 
-    // What a socket may take of the heap: one that waits, and one that is as far behind as it can be.
+    // Heap allowance per idle socket and per fully backlogged socket.
     private static final long IDLE_BYTES = 24 << 10;
     private static final long SLOW_BYTES = MIB;
 
-    // All of the heap is there from the beginning: what grows beside it is memory that a connection has elsewhere.
+    // Pre-touch the heap, so that any growth in resident memory is off-heap memory held by connections.
     private static final String JAVA_OPTIONS = "-Xms512m -Xmx512m -XX:+AlwaysPreTouch -XX:MaxDirectMemorySize=512m";
 
     private static final Pattern TOTAL = Pattern.compile("(?m)^Total +\\d+ +(\\d+)");
@@ -69,7 +69,7 @@ final class ManySocketsIT {
 
     private final List<Subscriber> subscribers = new ArrayList<>();
 
-    /** Bytes that the server's heap has after a collection, and that it has of the machine's memory. */
+    /** The server's live heap after garbage collection and its resident set size, in bytes. */
     private record Memory(long live, long resident) {
         @Override
         public String toString() {
@@ -80,7 +80,7 @@ final class ManySocketsIT {
     @Test
     void whatWaitsAndWhatIsSlowTakesNoMoreAndMore() throws Exception {
         Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
-        assumeTrue(Files.isExecutable(jcmd) && Files.exists(Path.of("/proc/self/status")), "no jcmd, or not Linux");
+        assumeTrue(Files.isExecutable(jcmd) && Files.exists(Path.of("/proc/self/status")), "requires jcmd and Linux");
         try (ServerProcess server = ServerProcess.standalone(
                 JAVA_OPTIONS, temporary, temporary.resolve("data"), "--connections", "6000", "--cache-mib", "64")) {
             Addresses addresses = server.awaitReady();
@@ -101,7 +101,7 @@ final class ManySocketsIT {
                 Memory with = memory(jcmd, server);
                 writer.await(STEP_BYTES);
                 Memory after = memory(jcmd, server);
-                String seen = "%s; with %d sockets that wait and %d that are slow: %s; later: %s"
+                String seen = "%s; with %d idle and %d slow sockets: %s; later: %s"
                         .formatted(before, IDLE, SLOW, with, after);
                 Files.writeString(Path.of("target", "sockets.txt"), seen + "\n");
                 assertThat(with.live - before.live)
@@ -109,7 +109,7 @@ final class ManySocketsIT {
                         .isLessThan(IDLE * IDLE_BYTES + SLOW * SLOW_BYTES + 8 * MIB);
                 assertThat(after.live - with.live).as(seen).isLessThan(24 * MIB);
                 assertThat(after.resident - with.resident).as(seen).isLessThan(64 * MIB);
-                // Those that wait have been there all the time.
+                // Verify that the idle subscribers are still connected.
                 client.writer(WAITED_FOR, Serializers.utf8())
                         .write("k", "at last")
                         .ignoreElement()
@@ -143,7 +143,7 @@ final class ManySocketsIT {
         return Long.parseLong(matcher.group(1));
     }
 
-    /** Writes as fast as it gets acknowledgements. */
+    /** Writes as fast as the server acknowledges. */
     private static final class Writer implements AutoCloseable {
         private final AtomicLong written = new AtomicLong();
         private final AtomicReference<Throwable> failure = new AtomicReference<>();
@@ -164,7 +164,7 @@ final class ManySocketsIT {
                     .subscribe(() -> {}, failure::set);
         }
 
-        /** Returns when so many bytes more have been taken. */
+        /** Blocks until the writer has accepted another {@code bytes} bytes. */
         void await(long bytes) throws InterruptedException {
             long end = written.get() + bytes;
             while (written.get() < end) {
@@ -179,7 +179,7 @@ final class ManySocketsIT {
         }
     }
 
-    /** A WebSocket as bytes: it is read when somebody wants to, and not before. */
+    /** A raw WebSocket client that reads only on demand. */
     private static final class Subscriber {
         private static final int TEXT = 0x81;
         private static final int MASKED = 0x80;
@@ -209,7 +209,7 @@ final class ManySocketsIT {
             await("subscribed");
         }
 
-        /** With a mask of zeros, which changes nothing. */
+        /** Sends a text frame with an all-zero mask, which leaves the payload unchanged. */
         private void send(JsonObject message) throws IOException {
             byte[] text = message.encode().getBytes(US_ASCII);
             assertThat(text).hasSizeLessThan(MAX_LENGTH_IN_A_BYTE);
@@ -221,21 +221,19 @@ final class ManySocketsIT {
             socket.getOutputStream().write(frame.array());
         }
 
-        /** Returns when something has come that was not read. */
+        /** Blocks until unread data is available. */
         void awaitAny() throws Exception {
             while (in.available() == 0) {
                 TimeUnit.MILLISECONDS.sleep(10);
             }
         }
 
-        /** Reads until a text has come. */
+        /** Reads until {@code text} has been received. */
         void await(String text) throws IOException {
             int matched = 0;
             while (matched < text.length()) {
                 int next = in.read();
-                assertThat(next)
-                        .as("end of the connection, before \"" + text + "\"")
-                        .isNotNegative();
+                assertThat(next).as("connection closed before \"" + text + "\"").isNotNegative();
                 matched = next == text.charAt(matched) ? matched + 1 : next == text.charAt(0) ? 1 : 0;
             }
         }

@@ -58,7 +58,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A stream that a mirror has brought, before and after its release. */
+/** Tests a mirrored stream before and after its release. */
 final class MirroredStreamTest {
     private static final UUID MIRROR = UUID.randomUUID();
     private static final UUID OTHER = UUID.randomUUID();
@@ -66,7 +66,7 @@ final class MirroredStreamTest {
     private static final long LOW = SegmentName.id(1, 1);
     private static final long HIGH = SegmentName.id(1, 2);
 
-    /** Where the segment {@link #LOW} begins: the source has truncated it. */
+    /** The start offset of segment {@link #LOW}, which is truncated on the source. */
     private static final long START = 1000;
 
     private static final Epoch FIRST = new Epoch(0, 1_000, List.of(new StreamSegment(0, 0, 1)));
@@ -115,7 +115,7 @@ final class MirroredStreamTest {
         return SegmentName.of("s", "t", id).qualified();
     }
 
-    /** Appends an event as the mirror does: at its offset, and numbered by its end. */
+    /** Appends an event like the mirror: conditionally at its offset, with the end offset as the event number. */
     private static void copy(StoreClient store, long segment, long offset, String event) throws IOException {
         ByteBuf frame = Unpooled.buffer();
         EventFrames.write(frame, event.getBytes(StandardCharsets.UTF_8));
@@ -153,7 +153,7 @@ final class MirroredStreamTest {
             other.send(new SetupAppend(7, OTHER, segment(LOW), ""));
             other.send(new GetStreamSegmentInfo(8, segment(LOW), ""));
             assertThat(other.read(StreamSegmentInfo.class).startOffset())
-                    .as("asked later than the writer, who waits")
+                    .as("later request completes while the writer is blocked")
                     .isEqualTo(START);
             assertThat(readAll()).containsExactlyInAnyOrder("copied", "copied too");
             assertThatThrownBy(() -> admin.sealStream(STREAM).blockingAwait())
@@ -172,7 +172,7 @@ final class MirroredStreamTest {
         livesOn(writer);
     }
 
-    /** Scaling, transactions, watermarks and retention. */
+    /** Verifies that scaling, transactions, watermarks and retention work after the release. */
     private void livesOn(EventWriter<String> writer) {
         admin.scale(STREAM, Set.of(HIGH), List.of(new KeyRange(0.5, 0.75), new KeyRange(0.75, 1)))
                 .blockingAwait();
@@ -202,7 +202,7 @@ final class MirroredStreamTest {
                 .blockingAwait();
         eventually(() -> {
             writer.write("k", "last").ignoreElement().blockingAwait();
-            // Not by reading: retention may overtake a reader.
+            // Check the head instead of reading, because retention may overtake a reader.
             return admin.head(STREAM).blockingGet().offsets().getOrDefault(LOW, START) > START;
         });
     }

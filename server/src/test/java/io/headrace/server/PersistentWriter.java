@@ -33,7 +33,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Writes to a segment of its own until it is stopped, and connects again for as long as that takes. */
+/** Writes to a dedicated segment until stopped, reconnecting indefinitely. */
 final class PersistentWriter implements AutoCloseable {
     private static final int EVENT_BYTES = 64 << 10;
     private static final int BYTES_IN_FLIGHT = 2 << 20;
@@ -45,7 +45,7 @@ final class PersistentWriter implements AutoCloseable {
     private final int eventBytes;
     private final long pauseNanos;
 
-    /** Of an event in the segment. */
+    /** The stored size of an event, including its header. */
     private final int size;
 
     private final UUID writer;
@@ -55,18 +55,18 @@ final class PersistentWriter implements AutoCloseable {
     private volatile boolean stopped;
     private volatile @Nullable AssertionError failure;
 
-    /** Events that the segment has been asked to drop. */
+    /** The number of events for which truncation has been requested. */
     private long truncated;
 
-    /** @param store address of the segment store, which may change with a restart */
+    /** @param store supplies the segment store address, which may change after a restart */
     PersistentWriter(Supplier<String> store, int number) {
         this(store, number, 0, EVENT_BYTES, 0);
     }
 
     /**
-     * @param rolloverBytes a chunk of the segment ends here; 0 for the store's default
-     * @param eventBytes of each event, which is one append
-     * @param pauseMillis between events, so that others get to work, too
+     * @param rolloverBytes the chunk rollover size, or 0 for the default
+     * @param eventBytes the event size; each event is one append
+     * @param pauseMillis the delay between events, which avoids starving other work
      */
     PersistentWriter(Supplier<String> store, int number, long rolloverBytes, int eventBytes, int pauseMillis) {
         this.store = store;
@@ -81,7 +81,7 @@ final class PersistentWriter implements AutoCloseable {
         thread.start();
     }
 
-    /** Number of the last event that the store has acknowledged; they are numbered from 1. */
+    /** Returns the last acknowledged event number. Numbering starts at 1. */
     long acknowledged() {
         AssertionError failed = failure;
         if (failed != null) {
@@ -90,17 +90,17 @@ final class PersistentWriter implements AutoCloseable {
         return acknowledged;
     }
 
-    /** How many connections it has needed so far. */
+    /** Returns the number of connections opened so far. */
     int connections() {
         return connections.get();
     }
 
-    /** Ends when what is under way is answered, or refused. */
+    /** Signals the writer to stop once the request in flight is acknowledged or rejected. */
     void stop() {
         stopped = true;
     }
 
-    /** Waits until it has ended. */
+    /** Waits for the writer thread to exit. */
     void join() throws InterruptedException {
         thread.join();
     }
@@ -129,11 +129,11 @@ final class PersistentWriter implements AutoCloseable {
         assertThat(nextReply(client)).isInstanceOfAny(SegmentCreated.class, SegmentAlreadyExists.class);
         client.send(new SetupAppend(SETUP, writer, segment, ""));
         long sent = Math.max(0, expect(AppendSetup.class, client).lastEventNumber());
-        assertThat(sent).as("what was acknowledged is there").isGreaterThanOrEqualTo(acknowledged);
+        assertThat(sent).as("last stored event number").isGreaterThanOrEqualTo(acknowledged);
         acknowledged = sent;
         client.send(new GetStreamSegmentInfo(SETUP, segment, ""));
         assertThat(expect(StreamSegmentInfo.class, client).writeOffset())
-                .as("each append is there whole, or not at all")
+                .as("segment contains only complete appends")
                 .isEqualTo(sent * size);
         int inFlight = Math.max(2, BYTES_IN_FLIGHT / eventBytes);
         while (!stopped) {
@@ -149,7 +149,7 @@ final class PersistentWriter implements AutoCloseable {
             if (reply instanceof DataAppended appended) {
                 acknowledged = appended.eventNumber();
             } else if (!(reply instanceof WireCommand.KeepAlive)) {
-                throw new IOException("refused: " + reply);
+                throw new IOException("append rejected: " + reply);
             }
         }
     }
@@ -172,14 +172,14 @@ final class PersistentWriter implements AutoCloseable {
         return reply;
     }
 
-    /** Has the segment drop everything but so many of the events that have been acknowledged. */
+    /** Truncates the segment, retaining the last {@code kept} acknowledged events. */
     void truncate(StoreClient client, long kept) throws IOException {
         truncated = Math.max(truncated, acknowledged() - kept);
         client.send(new TruncateSegment(SETUP, segment, truncated * size, ""));
         client.read(SegmentTruncated.class);
     }
 
-    /** Deletes the segment, of which there must not be more to write. */
+    /** Deletes the segment. The writer must be stopped first. */
     void delete(StoreClient client) throws IOException {
         client.send(new DeleteSegment(SETUP, segment, ""));
         client.read(SegmentDeleted.class);
@@ -190,7 +190,7 @@ final class PersistentWriter implements AutoCloseable {
         client.read(NoSuchSegment.class);
     }
 
-    /** Reads the segment; everything acknowledged, and not truncated, must be there once, in order. */
+    /** Asserts that the segment contains every acknowledged, untruncated event exactly once and in order. */
     void assertStored(StoreClient client) throws IOException {
         long events = truncated;
         long offset = truncated * size;

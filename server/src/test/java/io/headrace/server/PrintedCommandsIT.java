@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The commands that a page of the documentation prints, one after the other against one server, with the output that the
- * page prints. In that output {@code …} and numbers of more than four digits stand for anything.
+ * Runs the commands on a documentation page in order against one server, and compares their output with the page. In
+ * the expected output, {@code …} and numbers with more than four digits are wildcards.
  */
 @Timeout(300)
 @Tag("long")
@@ -31,10 +31,10 @@ final class PrintedCommandsIT {
     private static final String ANYTHING = "…|\\d{5,}";
     private static final long SECONDS = 60;
 
-    /** Such commands go on until they are interrupted. */
+    /** Matches commands that run until interrupted. */
     private static final Pattern ENDLESS = Pattern.compile("curl -N .*|./headrace mirror --from old.*", Pattern.DOTALL);
 
-    /** Addresses of the server, and of another one if the page needs it. */
+    /** Placeholder addresses for the server and for an optional second server. */
     private static final String SERVER = "old:9090";
 
     private static final String OTHER = "new:9090";
@@ -80,7 +80,7 @@ final class PrintedCommandsIT {
                 .redirectOutput(output.toFile());
         builder.environment().put("HEADRACE_CONTROLLER", addresses.controller());
         builder.environment().put("HEADRACE_HTTP", addresses.http());
-        // Without them curl would print its progress, which it does not do in a terminal.
+        // Suppress the progress meter, which curl prints when its output is not a terminal.
         Files.writeString(folder.resolve(".curlrc"), "silent\nshow-error\n");
         builder.environment().put("CURL_HOME", folder.toString());
         Process process = builder.start();
@@ -93,7 +93,9 @@ final class PrintedCommandsIT {
                 if (endless && expected.matcher(read(output)).matches()) {
                     return;
                 }
-                assertThat(System.nanoTime()).as("%s has ended", command).isLessThan(deadline);
+                assertThat(System.nanoTime())
+                        .as("%s exits before the deadline", command)
+                        .isLessThan(deadline);
             }
             assertThat(read(output)).as(command.text()).matches(expected);
         } finally {
@@ -101,7 +103,7 @@ final class PrintedCommandsIT {
         }
     }
 
-    /** Without blank lines, at which pages differ from what is printed. */
+    /** Reads the output without blank lines, which may differ from the documentation. */
     private static String read(Path output) throws IOException {
         return withoutBlankLines(Files.readString(output, StandardCharsets.UTF_8));
     }
@@ -137,7 +139,7 @@ final class PrintedCommandsIT {
         return commands;
     }
 
-    /** A command goes on in the next line for as long as the shell would wait for more. */
+    /** Splits lines into a command and its output. The command extends until it is syntactically complete. */
     private static Command command(List<String> lines) throws Exception {
         int end = 1;
         while (end < lines.size() && !isWhole(String.join("\n", lines.subList(0, end)))) {

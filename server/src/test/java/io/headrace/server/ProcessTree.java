@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** A process with all that it has started. */
+/** Kills a process together with its descendants. */
 public final class ProcessTree {
     private static final long END_SECONDS = 30;
 
     private ProcessTree() {}
 
-    /** As {@code kill -9}; returns when all are gone, and none writes files any more. */
+    /** Sends SIGKILL and waits until all processes have exited and can no longer write files. */
     public static void kill(Process process) {
         List<ProcessHandle> all = Stream.concat(Stream.of(process.toHandle()), process.descendants())
                 .toList();

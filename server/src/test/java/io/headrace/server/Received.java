@@ -4,20 +4,21 @@ package io.headrace.server;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
 import java.util.concurrent.TimeUnit;
 
-/** Waiting for what a subscriber will get: its own {@code awaitCount} gives up after five seconds. */
+/** Waits for a test subscriber's values. The built-in {@code awaitCount} times out after only five seconds. */
 public final class Received {
     private static final long PATIENCE_SECONDS = 60;
 
     private Received() {}
 
-    /** Returns the subscriber once it has so many values, or has got all that it will. */
+    /** Waits until the subscriber has received {@code count} values or has terminated, and returns it. */
     public static <S extends TestSubscriber<?>> S await(S subscriber, int count) {
         long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
         try {
             while (subscriber.values().size() < count && !subscriber.await(10, TimeUnit.MILLISECONDS)) {
                 if (System.nanoTime() > endNanos) {
-                    throw new AssertionError(subscriber.values().size() + " of " + count + " values after "
-                            + PATIENCE_SECONDS + " seconds");
+                    throw new AssertionError(
+                            "received only " + subscriber.values().size() + " of " + count + " values within "
+                                    + PATIENCE_SECONDS + " seconds");
                 }
             }
         } catch (InterruptedException e) {

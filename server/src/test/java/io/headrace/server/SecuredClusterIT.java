@@ -41,7 +41,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clusters with access control: users get in by password, processes by certificate, and nobody else does. */
+/**
+ * Tests secured clusters: users authenticate by password, processes by certificate, and all other peers are rejected.
+ */
 @Timeout(300)
 @Tag("long")
 final class SecuredClusterIT {
@@ -83,9 +85,9 @@ final class SecuredClusterIT {
                 "0")) {
             JsonObject ready = cluster.awaitReadyLine();
             assertThat(ready.getString("controller")).startsWith("tls://").contains(",");
-            // A busy machine may answer so late that a client asks again.
+            // On a busy machine, a slow response may cause the client to retry.
             succeed(ready, "scope", "create", "s", "--if-absent");
-            // Some segments for each node: it has to take the tokens of the others.
+            // Spread segments over all nodes, so that each must accept tokens issued by the others.
             succeed(ready, "stream", "create", "s/t", "--segments", "16", "--if-absent");
             succeed(ready, "bench", "write", "--stream", "s/t", "--seconds", "1");
             try (ServerProcess nobody = ServerProcess.start(
@@ -99,7 +101,7 @@ final class SecuredClusterIT {
                 assertThat(nobody.awaitEnd()).as(nobody.toString()).isEqualTo(1);
             }
 
-            // The one started last is a node.
+            // The most recently started process is a node.
             ProcessHandle node = ProcessHandle.of(cluster.pid())
                     .orElseThrow()
                     .children()
@@ -158,7 +160,7 @@ final class SecuredClusterIT {
             try (ServerProcess status = ServerProcess.start(
                     folder, "cluster", "status", "--zookeeper", clients, "--cluster-certificate", certificate)) {
                 status.awaitEnd();
-                // Which only an ensemble with a leader can tell.
+                // This response proves that the ensemble has elected a leader.
                 assertThat(status.errorLines()).singleElement().asString().contains("no node has ever started");
             }
             awaitRefusals(ports.get(3), security);
@@ -174,7 +176,10 @@ final class SecuredClusterIT {
         }
     }
 
-    /** Returns the certificate's path, which stays the same: as in Kubernetes, only a link on the way to it is replaced. */
+    /**
+     * Mounts the files like a Kubernetes secret, where an update only swaps an intermediate symlink. Returns the stable
+     * certificate path.
+     */
     private Path mountAsSecret(Path security) throws IOException {
         Path secret = Files.createDirectories(folder.resolve("secret"));
         Path version = Files.createTempDirectory(secret, "..");
@@ -189,7 +194,7 @@ final class SecuredClusterIT {
         return secret.resolve(HERE + ".pem");
     }
 
-    /** Returns when a port shows the certificate in a file. */
+    /** Waits until the port presents the certificate in {@code file}. */
     private void awaitShown(int port, Path file) throws Exception {
         Certificate wanted = CertificateFactory.getInstance("X.509")
                 .generateCertificate(new ByteArrayInputStream(Files.readAllBytes(file)));
@@ -205,16 +210,16 @@ final class SecuredClusterIT {
         Certificate shown;
         do {
             assertThat(deadline - System.nanoTime())
-                    .as("time left for port %d to show the new certificate", port)
+                    .as("time left for port %d to present the new certificate", port)
                     .isPositive();
-            // A new client each time: one that resumes a session is shown no certificate.
+            // Use a new client each time, because a resumed session does not receive the certificate again.
             NetClient client = vertx.createNetClient(options);
             shown = await(client.connect(port, HERE)).peerCertificates().get(0);
             await(client.close());
         } while (!shown.equals(wanted));
     }
 
-    /** It writes to a stream as the others do, though no client ever asks it about streams. */
+    /** A store-only node writes to the audit stream even though it serves no controller requests. */
     @Test
     void whatHappensAtANodeThatOnlyStoresIsInTheAuditToo() throws Exception {
         Path security = folder.resolve("security");
@@ -287,7 +292,7 @@ final class SecuredClusterIT {
                 ports.get(3).toString());
     }
 
-    /** The answer to somebody who does not say who he is. */
+    /** Returns the HTTP status of an unauthenticated request. */
     private int status(int port, Path security) {
         HttpClientOptions options = new HttpClientOptions()
                 .setSsl(true)
@@ -339,7 +344,10 @@ final class SecuredClusterIT {
         return Stream.generate(TestPorts::next).limit(number).toList();
     }
 
-    /** Returns when a port has hung up on a stranger who does not encrypt, one without a certificate, and one with a foreign one. */
+    /**
+     * Verifies that the port disconnects a plaintext client, a client without a certificate, and a client with an
+     * untrusted certificate.
+     */
     private void awaitRefusals(int port, Path security) throws Exception {
         Certificates foreign =
                 Certificates.ofMachine(Files.createTempDirectory(folder, "foreign"), "foreign.pem", List.of(HERE));
@@ -363,7 +371,7 @@ final class SecuredClusterIT {
         Future<Void> closed = stranger.connect(at.port(), at.host()).compose(socket -> {
             Promise<Void> end = Promise.promise();
             socket.closeHandler(nothing -> end.tryComplete());
-            // The length of a message that would follow.
+            // Send only the length prefix of a message.
             var unused = socket.write(Buffer.buffer().appendInt(1_000));
             return end.future();
         });

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A server with access control as its first operator meets it. */
+/** Tests the initial setup and operation of a secured server. */
 @Timeout(300)
 final class SecurityIT {
     @TempDir
@@ -81,7 +81,7 @@ final class SecurityIT {
             assertThat(run("user", "grant", "sensor", "prn::/scope:plant/stream:raw", "READ", "--accounts", accounts)
                             .output())
                     .isEqualTo("sensor has READ on prn::/scope:plant/stream:raw\n");
-            // The server looks at the file now and then.
+            // The server reloads the accounts file periodically.
             Outcome read = as(ready, "sensor", own, "read", "plant/raw");
             long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
             while (read.code() != 0 && System.nanoTime() < deadline) {
@@ -160,12 +160,12 @@ final class SecurityIT {
         try (ServerProcess server = ServerProcess.standalone(folder, data, options)) {
             assertThat(server.awaitEnd()).isEqualTo(1);
             assertThat(String.join("\n", server.errorLines()))
-                    .contains("access control cannot begin", "the private key is damaged")
+                    .contains("failed to initialize access control", "the private key is damaged")
                     .doesNotContain(key.lines().toList().get(1));
         }
     }
 
-    /** A pair that does not belong together changes nothing. */
+    /** A mismatched key and certificate are ignored. */
     @Test
     void aNewCertificateCountsWithoutARestart() throws Exception {
         Path data = folder.resolve("data");
@@ -178,7 +178,7 @@ final class SecurityIT {
             String first = issuerKey(port);
             byte[] formerKey = Files.readAllBytes(key);
             Files.copy(next.key(), key, StandardCopyOption.REPLACE_EXISTING);
-            eventually(() -> String.join("\n", server.errorLines()).contains("the former certificate stays in use"));
+            eventually(() -> String.join("\n", server.errorLines()).contains("keeping the previous certificate"));
             assertThat(issuerKey(port)).isEqualTo(first);
             Files.write(key, formerKey);
             Files.copy(next.certificate(), certificate, StandardCopyOption.REPLACE_EXISTING);
@@ -187,7 +187,7 @@ final class SecurityIT {
         }
     }
 
-    /** What the server's certificate is signed with, as a text. */
+    /** Returns the server's encoded certificate as a string. */
     private static String issuerKey(int port) throws Exception {
         SSLContext trusting = SSLContext.getInstance("TLS");
         trusting.init(null, new TrustManager[] {new Everybody()}, null);
@@ -197,7 +197,7 @@ final class SecurityIT {
         }
     }
 
-    /** The test looks at the certificate itself. */
+    /** Trusts all certificates, because the test inspects them itself. */
     private static final class Everybody implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type) {}

@@ -14,15 +14,15 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The launcher of the packaged distribution, as a process of its own. Its output goes to two files, so that it can never
- * block on a pipe that nobody reads.
+ * Runs the packaged launcher as a child process. Output is redirected to two files, so the process never blocks on a
+ * full pipe.
  */
 public final class ServerProcess implements AutoCloseable {
     private static final Path LAUNCHER =
             Path.of(System.getProperty("headrace.distribution")).resolve("headrace");
     private static final String JAVA_OPTIONS = "-Xms64m -Xmx512m";
 
-    /** Those that the JVM of these tests has, too. */
+    /** The JIT compiler options of the test JVM. */
     private static final String COMPILERS = System.getProperty("headrace.compilers", "");
 
     private static final long READY_SECONDS = 180;
@@ -38,12 +38,12 @@ public final class ServerProcess implements AutoCloseable {
         this.errors = errors;
     }
 
-    /** Starts {@code headrace} with these arguments. */
+    /** Starts {@code headrace} with the given arguments. */
     public static ServerProcess start(Path logs, String... arguments) throws IOException {
         return start(JAVA_OPTIONS, logs, arguments);
     }
 
-    /** Starts {@code headrace} with these arguments, in a JVM with these options. */
+    /** Starts {@code headrace} with the given JVM options and arguments. */
     public static ServerProcess start(String javaOptions, Path logs, String... arguments) throws IOException {
         Path output = Files.createTempFile(logs, "server", ".out");
         Path errors = Files.createTempFile(logs, "server", ".err");
@@ -51,19 +51,19 @@ public final class ServerProcess implements AutoCloseable {
         command.addAll(Arrays.asList(arguments));
         ProcessBuilder builder =
                 new ProcessBuilder(command).redirectOutput(output.toFile()).redirectError(errors.toFile());
-        // Without the second compiler each password takes seconds.
+        // Without the C2 compiler, hashing a password takes seconds.
         String compilers = command.contains("--security") || command.contains("user") ? "" : COMPILERS;
         builder.environment()
                 .put("HEADRACE_JAVA_OPTS", javaOptions + " " + compilers + " -Djava.net.preferIPv4Stack=true");
         return new ServerProcess(builder.start(), output, errors);
     }
 
-    /** Starts a server on free ports. */
+    /** Starts a standalone server on ephemeral ports. */
     public static ServerProcess standalone(Path logs, Path data, String... more) throws IOException {
         return standalone(JAVA_OPTIONS, logs, data, more);
     }
 
-    /** Starts a server on free ports, in a JVM with these options. */
+    /** Starts a standalone server on ephemeral ports with the given JVM options. */
     static ServerProcess standalone(String javaOptions, Path logs, Path data, String... more) throws IOException {
         List<String> arguments = new ArrayList<>(List.of(
                 "standalone",
@@ -84,7 +84,7 @@ public final class ServerProcess implements AutoCloseable {
         return new Addresses(json.getString("controller"), json.getString("store"), json.getString("http"));
     }
 
-    /** Waits for the READY line; returns what it says. */
+    /** Waits for the READY line and returns its JSON payload. */
     public JsonObject awaitReadyLine() throws IOException, InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(READY_SECONDS);
         while (System.nanoTime() < deadline) {
@@ -93,21 +93,22 @@ public final class ServerProcess implements AutoCloseable {
                 return new JsonObject(text.substring("READY ".length()));
             }
             if (process.waitFor(20, TimeUnit.MILLISECONDS)) {
-                throw new AssertionError("ended with " + process.exitValue() + " instead of getting ready:\n" + this);
+                throw new AssertionError(
+                        "process exited with code " + process.exitValue() + " before becoming ready:\n" + this);
             }
         }
         throw new AssertionError("not ready after " + READY_SECONDS + " s:\n" + this);
     }
 
-    /** Waits until the server serves, and says where its controller listens. */
+    /** Waits until the server is ready and returns its controller address. */
     public Endpoint awaitController() throws IOException, InterruptedException {
         return Endpoint.parse(awaitReady().controller());
     }
 
-    /** Waits for the end of the process and returns its exit code. */
+    /** Waits for the process to exit and returns its exit code. */
     public int awaitEnd() throws InterruptedException {
         if (!process.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
-            throw new AssertionError("still runs after " + END_SECONDS + " s:\n" + this);
+            throw new AssertionError("still running after " + END_SECONDS + " s:\n" + this);
         }
         return process.exitValue();
     }
@@ -117,15 +118,15 @@ public final class ServerProcess implements AutoCloseable {
         process.destroy();
     }
 
-    /** Sends a signal, STOP and CONT among them; returns when it has been sent. */
+    /** Sends a signal such as STOP or CONT, and blocks until it has been sent. */
     public void signal(String name) throws IOException, InterruptedException {
         Process kill = new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())).start();
         if (kill.waitFor() != 0) {
-            throw new IOException("the signal could not be sent");
+            throw new IOException("failed to send signal " + name);
         }
     }
 
-    /** As {@code kill -9}; returns when the process is gone, with all nodes that it has started. */
+    /** Sends SIGKILL and waits until the process and its descendants have exited. */
     public void kill() {
         ProcessTree.kill(process);
     }

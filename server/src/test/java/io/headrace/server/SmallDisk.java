@@ -11,13 +11,15 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A file system of a given size, in memory or in a file. Mounting takes root; without, the test is skipped. */
+/**
+ * A size-limited file system backed by memory or an image file. Mounting requires root; otherwise the test is skipped.
+ */
 public final class SmallDisk implements AutoCloseable {
     private static final int MIB = 1 << 20;
 
     private final Path path;
 
-    /** The file that has the file system; null if that is in memory. */
+    /** The image file, or null for an in-memory file system. */
     private final @Nullable Path image;
 
     private SmallDisk(Path path, @Nullable Path image) {
@@ -29,16 +31,18 @@ public final class SmallDisk implements AutoCloseable {
         Files.createDirectories(path);
         assumeTrue(
                 run("mount", "-t", "tmpfs", "-o", "size=" + mebibytes + "m", "tmpfs", path.toString()),
-                "this user may not mount");
+                "requires permission to mount");
         return new SmallDisk(path, null);
     }
 
-    /** Mounts an ext2 in a file: it cannot allocate blocks ahead, and can be {@link #freeze frozen}. */
+    /** Mounts an ext2 image, which does not support preallocation and can be {@link #freeze frozen}. */
     static SmallDisk mountExt2(Path path, int mebibytes) throws IOException {
         return mountImage(path, path.resolveSibling(path.getFileName() + ".ext2"), mebibytes, "ext2");
     }
 
-    /** Mounts an ext4 that is thinly provisioned: its disk takes blocks from {@code pool}, and fails when that is full. */
+    /**
+     * Mounts a thinly provisioned ext4 image that allocates blocks from {@code pool} and fails when the pool is full.
+     */
     static SmallDisk mountThin(Path path, SmallDisk pool, int mebibytes) throws IOException {
         return mountImage(path, pool.path.resolve("image"), mebibytes, "ext4");
     }
@@ -49,23 +53,23 @@ public final class SmallDisk implements AutoCloseable {
                 run("truncate", "-s", mebibytes + "M", image.toString())
                         && run("mkfs." + type, "-q", "-F", image.toString())
                         && run("mount", "-o", "loop", image.toString(), path.toString()),
-                "this user may not mount, or there is no " + type);
+                "requires permission to mount and support for " + type);
         return new SmallDisk(path, image);
     }
 
-    /** Does what a restart of the machine does: the system forgets what it has in memory, and the file system is repaired. */
+    /** Simulates a reboot: discards the page cache, repairs the file system and remounts it. */
     void mountAgain() throws IOException {
         String file = Objects.requireNonNull(image).toString();
         if (!run("umount", path.toString())) {
             throw new IOException("cannot unmount " + path);
         }
-        run("e2fsck", "-y", file); // ends with 1 if it has repaired something
+        run("e2fsck", "-y", file); // exits with 1 after a repair
         if (!run("mount", "-o", "loop", file, path.toString())) {
-            throw new IOException("cannot mount " + file + " again");
+            throw new IOException("cannot remount " + file);
         }
     }
 
-    /** From now on no write returns, until {@link #thaw}. */
+    /** Blocks all writes until {@link #thaw} is called. */
     void freeze() throws IOException {
         if (!run("fsfreeze", "--freeze", path.toString())) {
             throw new IOException("cannot freeze " + path);
@@ -92,7 +96,7 @@ public final class SmallDisk implements AutoCloseable {
         }
     }
 
-    /** Writes a file that leaves so many bytes free, or a few less. */
+    /** Writes a file that leaves approximately {@code free} bytes available. */
     void fill(Path file, long free) throws IOException {
         try (OutputStream out = Files.newOutputStream(file)) {
             while (Files.getFileStore(path).getUsableSpace() >= free + MIB) {
@@ -108,14 +112,14 @@ public final class SmallDisk implements AutoCloseable {
                 out.write(new byte[MIB]);
             }
         } catch (IOException full) {
-            // as it should be
+            // expected
         }
         try (OutputStream out = Files.newOutputStream(file.resolveSibling(file.getFileName() + ".rest"))) {
             while (true) {
                 out.write(new byte[4096]);
             }
         } catch (IOException full) {
-            // as it should be
+            // expected
         }
     }
 

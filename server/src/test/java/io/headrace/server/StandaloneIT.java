@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The packaged server as its users start and stop it. */
+/** Tests startup and shutdown of the packaged standalone server. */
 final class StandaloneIT {
     private static final List<String> PORTS = List.of("controller-port", "store-port", "http-port");
     private static final int TERMINATED = 128 + 15;
@@ -38,7 +38,7 @@ final class StandaloneIT {
     @TempDir
     Path temporary;
 
-    /** Then it starts again where it was. */
+    /** Also restarts the server on the same data directory. */
     @Test
     void saysReadyOnOneLineServesAndEndsOnSigterm() throws Exception {
         Path data = temporary.resolve("data");
@@ -63,7 +63,7 @@ final class StandaloneIT {
             assertThat(server.output()).startsWith("READY {").hasLineCount(1);
             assertThat(new JsonObject(server.output().substring("READY ".length())).fieldNames())
                     .containsExactlyInAnyOrder("controller", "store", "http");
-            // That a loop was held up, or a disk was slow, tells of the machine, on which other tests run.
+            // Ignore blocked-thread and slow-sync warnings, which other tests on the same machine can cause.
             assertThat(server.errorLines())
                     .filteredOn(line -> !line.contains("BlockedThreadChecker") && !line.contains("fsync-ing"))
                     .noneMatch(line -> line.contains("WARN") || line.contains("ERROR"));
@@ -122,7 +122,7 @@ final class StandaloneIT {
             disk.fill(filler);
             Path data = directory.resolve("data");
             assertRefused(ServerProcess.standalone(temporary, data), 1, "the disk of", "is full", "free some space");
-            // Enough for files to be created, and not for more.
+            // Leave just enough space to create files.
             Files.write(filler, new byte[60 << 20]);
             assertRefused(ServerProcess.standalone(temporary, data), 1, "the disk of", "is full", "free some space");
             Files.delete(filler);
@@ -142,7 +142,7 @@ final class StandaloneIT {
         }
     }
 
-    /** Other moments in each run. */
+    /** The timing is randomized for each run. */
     @Test
     @Tag("long")
     void endsOnSigtermAtAnyMomentOfItsStartAndStartsAgain() throws Exception {
@@ -166,7 +166,7 @@ final class StandaloneIT {
         long start = System.nanoTime();
         server.terminate();
         int code = server.awaitEnd();
-        // A JVM that is told to end while it sets itself up fails in a way of its own.
+        // A JVM that receives SIGTERM during its own initialization exits with a different code.
         if (!server.output().startsWith("Error occurred during initialization of VM")) {
             assertThat(code).as(server.toString()).isEqualTo(TERMINATED);
         }
@@ -177,12 +177,12 @@ final class StandaloneIT {
     void aDamagedClusterFileStopsTheStart() throws Exception {
         Path data = Files.createDirectory(temporary.resolve("data"));
         Files.writeString(data.resolve(PartitionCounts.NAME), "nonsense");
-        assertRefused(ServerProcess.standalone(temporary, data), 1, "cluster.properties is damaged");
+        assertRefused(ServerProcess.standalone(temporary, data), 1, "cluster.properties is corrupt");
         Files.writeString(data.resolve(PartitionCounts.NAME), "format=77");
         assertRefused(ServerProcess.standalone(temporary, data), 1, "was written by a newer version");
     }
 
-    /** Unreadable is not absent: nothing may be started over what is left. */
+    /** An unreadable journal must not be treated as absent, or the server would overwrite the remaining data. */
     @Test
     void damagedStorageStopsTheStart() throws Exception {
         Path data = temporary.resolve("data");
@@ -206,7 +206,7 @@ final class StandaloneIT {
                     .last()
                     .asString()
                     .startsWith("headrace: ")
-                    .contains("is damaged", "nothing has been changed");
+                    .contains("is damaged", "no data was modified");
         }
         for (Path file : files) {
             Files.delete(file);
@@ -239,7 +239,7 @@ final class StandaloneIT {
         assertRefused(ServerProcess.start(temporary, "start"), 2, "start");
     }
 
-    /** With a CDPATH the shell prints where it goes. */
+    /** With CDPATH set, {@code cd} prints the target directory. */
     @Test
     void theLauncherFindsItsFilesWhateverTheShellIsTold() throws Exception {
         String command = "cd \"$0\"/.. && export CDPATH=. && \"${0##*/}\"/headrace --version";
@@ -259,7 +259,7 @@ final class StandaloneIT {
         assertThat(shell.waitFor()).isEqualTo(2);
     }
 
-    /** Somebody may keep it, and delete what it was made of. */
+    /** Otherwise a user might rely on incomplete output and delete the source data. */
     @Test
     void anAnswerThatAFileDoesNotTakeIsAFailure() throws Exception {
         assumeTrue(Files.exists(Path.of("/dev/full")));
@@ -271,7 +271,7 @@ final class StandaloneIT {
         assertThat(shell.waitFor()).isEqualTo(1);
     }
 
-    /** Not the little that other commands get. */
+    /** Other commands run with much lower memory limits. */
     @Test
     void theDoctorHasTheMemoryOfAServer() throws Exception {
         try (ServerProcess doctor = ServerProcess.start(temporary, "doctor")) {
@@ -316,7 +316,7 @@ final class StandaloneIT {
 
     @Test
     void theDemoFailsWithoutAController() throws Exception {
-        // Nobody listens there, and nobody else gets the port.
+        // Reserve a port without listening on it.
         try (Socket silent = new Socket()) {
             silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             String address = "127.0.0.1:" + silent.getLocalPort();
@@ -324,7 +324,7 @@ final class StandaloneIT {
         }
     }
 
-    /** The process must end by itself, with nothing on standard output and one line on standard error. */
+    /** Asserts that the command succeeds with the given output and nothing on standard error. */
     private void assertPrints(String output, Addresses addresses, String... command) throws Exception {
         List<String> arguments = new ArrayList<>(Arrays.asList(command));
         arguments.addAll(List.of("--controller", addresses.controller()));
@@ -354,7 +354,7 @@ final class StandaloneIT {
         return HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
     }
 
-    /** Sends bytes and waits until the server has closed the connection or answered, or stays silent for a moment. */
+    /** Sends bytes and waits until the server responds or closes the connection, or a short timeout expires. */
     private static void send(String address, byte[] bytes) throws IOException {
         URI uri = URI.create("tcp://" + address);
         try (Socket socket = new Socket(uri.getHost(), uri.getPort())) {

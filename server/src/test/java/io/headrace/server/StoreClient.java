@@ -21,7 +21,7 @@ import java.net.Socket;
 import java.util.List;
 import java.util.UUID;
 
-/** A blocking connection to a segment store. Sent frames wait for {@link #flush}, or for the next read. */
+/** A blocking segment store connection. Outgoing frames are buffered until {@link #flush} or the next read. */
 final class StoreClient implements AutoCloseable {
     private static final int TIMEOUT_MILLIS = 60_000;
     private static final int BUFFER_BYTES = 256 << 10;
@@ -30,7 +30,7 @@ final class StoreClient implements AutoCloseable {
     private final OutputStream out;
     private final DataInputStream in;
 
-    /** Connects and exchanges greetings. */
+    /** Connects and performs the Hello handshake. */
     StoreClient(String address) throws IOException {
         Endpoint store = Endpoint.parse(address);
         socket = new Socket(store.host(), store.port());
@@ -46,7 +46,7 @@ final class StoreClient implements AutoCloseable {
         write(WireEncoder.encode(command, UnpooledByteBufAllocator.DEFAULT));
     }
 
-    /** Sends one event of a writer that has been set up with {@code requestId}. */
+    /** Appends one event for a writer that was set up with {@code requestId}. */
     void append(UUID writer, long eventNumber, byte[] event, long requestId) throws IOException {
         write(AppendBlocks.encode(
                 UnpooledByteBufAllocator.DEFAULT,

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 
-/** A whole server in this process, for tests of clients, with its data in a directory of the test. */
+/** An in-process standalone server for client tests, with its data in a directory supplied by the test. */
 public final class TestServer implements AutoCloseable {
     private final Map<String, String> options = new HashMap<>();
     private Server<Addresses> server;
@@ -24,37 +24,37 @@ public final class TestServer implements AutoCloseable {
         server = start();
     }
 
-    /** Starts a server on free ports of the loopback interface. */
+    /** Starts a server on ephemeral loopback ports. */
     public static TestServer in(Path data) {
         return new TestServer(data, Map.of());
     }
 
-    /** The same with more settings. */
+    /** Starts a server with additional settings. */
     public static TestServer with(Path data, Map<String, String> settings) {
         return new TestServer(data, settings);
     }
 
-    /** The same, which sends clients to another address of the loopback interface, where something stands in between. */
+    /** Starts a server that advertises another loopback address, so that clients connect through a proxy. */
     public static TestServer advertising(Path data, String host) {
         return new TestServer(data, Map.of("advertised-host", host));
     }
 
-    /** Where clients connect. */
+    /** Returns the controller URI. */
     public URI controller() {
         return URI.create("tcp://" + server.addresses().controller());
     }
 
-    /** Where it answers questions over HTTP. */
+    /** Returns the base URI of the HTTP listener. */
     public URI http() {
         return URI.create("http://" + server.addresses().http());
     }
 
-    /** The port of the store face. */
+    /** Returns the port of the segment store listener. */
     public int storePort() {
         return port(server.addresses().store());
     }
 
-    /** Ends the server; {@link #resume} starts it again with the same data and ports. */
+    /** Stops the server. {@link #resume} restarts it with the same data and ports. */
     public void pause() {
         options.put("controller-port", Integer.toString(port(server.addresses().controller())));
         options.put("store-port", Integer.toString(storePort()));

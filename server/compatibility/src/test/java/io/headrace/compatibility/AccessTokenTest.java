@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 
-@DisplayName("Access tokens of an OpenID provider")
+@DisplayName("OpenID access tokens")
 class AccessTokenTest {
     private static final Duration LIFE = Duration.ofMinutes(5);
 
@@ -115,7 +115,7 @@ class AccessTokenTest {
                 provider.sign(with("aud", "office")),
                 provider.unsigned(operator()),
                 provider.signedWithPublicKey(operator())));
-        // The server looks for keys that it does not know, but not as often as somebody sends tokens.
+        // The server refreshes its key set on an unknown key ID, but rate-limits the refreshes.
         for (String keyId : List.of("first", "second", "third", "fourth", "fifth")) {
             try (OpenIdProvider other = new OpenIdProvider(keyId)) {
                 wrong.add(other.sign(operator()));
@@ -127,7 +127,7 @@ class AccessTokenTest {
         }
     }
 
-    /** The server allows clocks to differ by five seconds; this lasts for longer. */
+    /** Runs for longer than the five seconds of clock skew that the server tolerates. */
     @Case("SEC-21")
     void tokensThatAreRenewedAreEnough() {
         Client client = client(() -> provider.sign(OpenIdProvider.claims("anna", "operator", Duration.ofSeconds(1))));
@@ -140,7 +140,7 @@ class AccessTokenTest {
         assertThat(client.readAll(events, "t")).hasSize(events);
     }
 
-    /** Clients read the time at which a token ends, and know another alphabet of Base64 than that of tokens. */
+    /** Clients parse the token's expiration time with the standard Base64 alphabet, although tokens use Base64url. */
     @Case("SEC-47")
     void clientsCanReadTheTokensOfEverybody() {
         for (String letter :
@@ -152,8 +152,8 @@ class AccessTokenTest {
                         .getOrRefreshDelegationTokenFor(
                                 "a.b-" + length, "t.-" + "z".repeat(length), AccessOperation.READ_WRITE)
                         .join();
-                assertThat(token.split("\\.", -1)).as("token of %s", name).hasSize(3);
-                assertThat(token.split("\\.", -1)[1]).as("token of %s", name).doesNotContain("-", "_");
+                assertThat(token.split("\\.", -1)).as("token for %s", name).hasSize(3);
+                assertThat(token.split("\\.", -1)[1]).as("token for %s", name).doesNotContain("-", "_");
                 assertThat(JwtUtils.extractExpirationTime(token)).isNotNull();
                 client.close();
             }

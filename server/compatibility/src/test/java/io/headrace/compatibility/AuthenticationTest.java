@@ -88,14 +88,14 @@ class AuthenticationTest extends SecuredCases {
                 .contains(halved + " cannot log in", "prn::/ READ", "there is no account in it");
     }
 
-    /** In processes of their own: system properties and the environment are those of all clients of a process. */
+    /** Uses child processes because system properties and environment variables affect every client in a JVM. */
     @Case({"SEC-10", "SEC-11"})
     void credentialsComeFromTheSurroundings() throws Exception {
         String admin = Base64.getEncoder().encodeToString("root:root".getBytes(StandardCharsets.UTF_8));
         List<String> both = List.of("-Dpravega.client.auth.method=Basic", "-Dpravega.client.auth.token=" + admin);
         assertThat(createScopeElsewhere(both)).contains("created true");
         List<String> absent = List.of("-Dpravega.client.auth.method=Nobody", "-Dpravega.client.auth.loadDynamic=true");
-        assertThat(createScopeElsewhere(absent)).contains("refused UNAUTHENTICATED");
+        assertThat(createScopeElsewhere(absent)).contains("rejected UNAUTHENTICATED");
     }
 
     private String createScopeElsewhere(List<String> properties) throws IOException, InterruptedException {
@@ -111,7 +111,7 @@ class AuthenticationTest extends SecuredCases {
                 server.process().trust(),
                 named("x")));
         ProcessBuilder builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD);
-        // Of a user who does not exist, so that it shows who wins.
+        // Put an unknown user in the environment to verify that system properties take precedence.
         if (properties.get(0).endsWith("=Basic")) {
             builder.environment().put("pravega_client_auth_method", "Basic");
             builder.environment().put("pravega_client_auth_token", "bm9ib2R5Om5vYm9keQ==");

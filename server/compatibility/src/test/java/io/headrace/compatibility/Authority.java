@@ -14,21 +14,25 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 
-/** Makes certificates for servers, with the {@code keytool} of the JVM, and signs them. */
+/** A test CA that issues server certificates with the JDK's {@code keytool}. */
 final class Authority {
     private static final String PASSWORD = "secret";
     private static final String SELF = "authority";
 
     /**
-     * A certificate and its private key, both also in PEM.
+     * A certificate with its PEM encoding and its PEM-encoded private key.
      *
-     * @param certificate as a server presents it
+     * @param certificate the certificate as presented by a server
      */
     record Identity(Certificate certificate, String certificatePem, String keyPem) {}
 
     private final Path store;
 
-    /** @param folder where it keeps its own key */
+    /**
+     * Creates a CA.
+     *
+     * @param folder the directory for the CA's key store
+     */
     Authority(Path folder) {
         store = folder.resolve("authority.p12");
         keytool(
@@ -36,17 +40,17 @@ final class Authority {
                 List.of("-keyalg", "EC", "-groupname", "secp256r1", "-dname", "CN=Test authority", "-ext", "bc:c"));
     }
 
-    /** Its own certificate, which clients have to trust. */
+    /** Returns the PEM-encoded CA certificate that clients must trust. */
     String pem() {
         return pem("CERTIFICATE", encoded(certificate(SELF)));
     }
 
     /**
-     * Makes a certificate.
+     * Issues a certificate.
      *
-     * @param name also how its key is called
-     * @param key options of {@code keytool} that say which kind it is
-     * @param alternatives names and addresses, each behind {@code dns:} or {@code ip:}
+     * @param name the common name and key alias
+     * @param key the {@code keytool} options that select the key type
+     * @param alternatives the subject alternative names, each prefixed with {@code dns:} or {@code ip:}
      */
     Identity sign(String name, List<String> key, String alternatives) {
         List<String> options = new ArrayList<>(key);
@@ -112,7 +116,7 @@ final class Authority {
                     new ProcessBuilder(command).redirectErrorStream(true).start();
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             if (process.waitFor() != 0) {
-                throw new IllegalStateException("keytool has failed: " + output);
+                throw new IllegalStateException("keytool failed: " + output);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -20,8 +20,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Timeout;
 
-/** On a server for which a minute of automatic scaling lasts half a second. */
-@DisplayName("Automatic scaling over kills")
+/** Runs against a server whose auto-scaling clock is accelerated 120 times. */
+@DisplayName("Auto-scaling across server crashes")
 class AutoScaleKillTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
     private static final int PLAIN_KEYS = 14;
@@ -92,7 +92,7 @@ class AutoScaleKillTest {
             try {
                 order.readOnce(reader);
             } catch (ServerTimeoutException e) {
-                // The start took longer than the half minute that the client waits. It asks again with the next read.
+                // The restart exceeded the client's 30-second timeout. The next read retries.
             }
         }
     }
@@ -106,7 +106,7 @@ class AutoScaleKillTest {
         }
     }
 
-    /** Commits one after the other, so that their events are in one order; aborts some in between. */
+    /** Commits transactions sequentially so that their events are ordered. Aborts every third transaction. */
     private static void writeTransactions(
             TransactionalEventStreamWriter<String> writer, int key, AtomicLong committed, AtomicBoolean stop)
             throws TxnFailedException {
@@ -124,7 +124,7 @@ class AutoScaleKillTest {
         }
     }
 
-    /** Waits until load has split a segment more often than {@code known} times, and returns while it is at it. */
+    /** Waits for more than {@code known} split decisions, and returns while the last split is in progress. */
     private static void awaitSplit(HeadraceProcess server, Client client, int known) throws InterruptedException {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         String scaling = server.scaling(client.scope(), "a");
@@ -135,7 +135,7 @@ class AutoScaleKillTest {
         }
     }
 
-    /** Number of decisions to split that have been made. */
+    /** Returns the number of split decisions. */
     private static int splits(String scaling) {
         int decisions = scaling.indexOf("\"decisions\"");
         return decisions < 0 ? 0 : scaling.substring(decisions).split("\"split\"", -1).length - 1;

@@ -35,11 +35,11 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * On a server of their own, for which a minute of automatic scaling lasts a second. Each test waits for the clock most of its
- * time: so they wait together.
+ * Runs against a dedicated server whose auto-scaling clock is accelerated 60 times. The tests mostly wait, so they run
+ * concurrently.
  */
 @Order(1)
-@DisplayName("Automatic scaling")
+@DisplayName("Auto-scaling")
 class AutoScaleTest {
     private static final String PACE = "60";
     private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -51,7 +51,7 @@ class AutoScaleTest {
 
     @BeforeAll
     static void start() {
-        assumeThat(Server.isHeadrace()).as("the server has a pace").isTrue();
+        assumeThat(Server.isHeadrace()).as("requires --scaling-pace").isTrue();
         server = Server.isCluster()
                 ? Server.startLocalCluster("auto-scale", "--scaling-pace", PACE)
                 : Server.startHeadrace("auto-scale", "--scaling-pace", PACE);
@@ -92,29 +92,29 @@ class AutoScaleTest {
         return segments(stream).getNumberOfSegments();
     }
 
-    /** What the server says about the scaling of a stream. */
+    /** Returns the server's scaling status for the stream. */
     private String explanation(String stream) {
         return server instanceof HeadraceProcess single
                 ? single.scaling(client.scope(), stream)
-                : "a cluster is not asked";
+                : "scaling status is not queried on a cluster";
     }
 
     private void await(String stream, BooleanSupplier condition) throws InterruptedException {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > deadline) {
-                throw new AssertionError("did not happen within " + PATIENCE + "; " + explanation(stream));
+                throw new AssertionError("condition not met within " + PATIENCE + "; " + explanation(stream));
             }
             TimeUnit.MILLISECONDS.sleep(50);
         }
     }
 
-    /** Something that can be done again and again. */
+    /** One iteration of a workload. */
     private interface Step {
         void run(int number) throws Exception;
     }
 
-    /** Does something again and again in a thread of its own. */
+    /** Runs a step repeatedly on a background thread. */
     private final class Load {
         private final AtomicBoolean stop = new AtomicBoolean();
         private final Future<?> running;
@@ -127,7 +127,7 @@ class AutoScaleTest {
             });
         }
 
-        /** Ends it; fails if it has failed. */
+        /** Stops the workload and propagates any failure. */
         void end() throws Exception {
             stop.set(true);
             running.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
@@ -212,13 +212,13 @@ class AutoScaleTest {
         order.assertComplete(writer);
     }
 
-    /** Between two cold segments there is one that is too narrow to be split, however hot it is. */
+    /** Two cold segments are separated by a hot segment that is too narrow to split. */
     @Case("AUT-07")
     @Execution(ExecutionMode.CONCURRENT)
     void coldSegmentsThatAreNoNeighbours() throws Exception {
         create("a", ScalingPolicy.byEventRate(1, 2, 1));
         double hash = HashHelper.seededWith("EventRouter").hashToRange("hot");
-        // To the client the upper end of a range belongs to it.
+        // The client treats a range's upper bound as inclusive.
         assertThat(SegmentIds.scale(client, "a", List.of(0L), 0.0, Math.nextDown(hash), hash, 1.0))
                 .isTrue();
         StreamSegments before = segments("a");
@@ -232,7 +232,7 @@ class AutoScaleTest {
         await("a", () -> count("a") == 1);
     }
 
-    /** The same load lets another stream scale: so there was enough of it, and time enough. */
+    /** A second stream scales under the same load, which proves that the load and duration were sufficient. */
     @Case("AUT-05")
     @Execution(ExecutionMode.CONCURRENT)
     void aFixedStreamStaysAsItIs() throws Exception {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@DisplayName("Batch reading")
+@DisplayName("Batch reads")
 class BatchTest {
     @Tag(Server.CLUSTER)
     @Case("BAT-01")
@@ -72,7 +72,7 @@ class BatchTest {
         assertThatThrownBy(() -> read(client, ranges)).isInstanceOf(TruncatedDataException.class);
     }
 
-    /** Pravega throws NoSuchSegmentException. */
+    /** Pravega throws {@code NoSuchSegmentException} in this case. */
     @Test
     void fromACutWhoseSegmentsAreDeleted(Client client) {
         assumeThat(Server.isHeadrace()).isTrue();

@@ -153,7 +153,7 @@ class ByteStreamTest {
         writer.flush();
     }
 
-    /** {@link ByteStreamReader#readNBytes(int)} would end with a read of no bytes, which the client waits in. */
+    /** Avoids {@link ByteStreamReader#readNBytes(int)}, whose final zero-length read blocks in the client. */
     private static byte[] read(ByteStreamReader reader, int count) throws IOException {
         byte[] bytes = new byte[count];
         int read = reader.readNBytes(bytes, 0, count);

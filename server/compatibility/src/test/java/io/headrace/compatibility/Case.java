@@ -7,14 +7,14 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Test;
 
-/** A test of one or more conformance cases, named by their ids in {@code cases.tsv}. */
+/** Marks a test that covers one or more conformance cases from {@code cases.tsv}. */
 @Test
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
 @interface Case {
-    /** Case ids, such as {@code ADM-01}. */
+    /** The case IDs, such as {@code ADM-01}. */
     String[] value();
 
-    /** Whether the test needs a server that keeps its data over a restart. */
+    /** Whether the test requires data to survive a server restart. */
     boolean durable() default false;
 }

@@ -15,11 +15,11 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Gives a test its {@link Client} on the server that all classes share, or a {@link Server} of its own, and closes both
- * when the test ends. Tests of cases that the server has not reached yet are skipped with that reason.
+ * Injects a {@link Client} for the shared server, or a dedicated {@link Server}, and closes it after the test. Skips
+ * tests that cover pending cases.
  */
 public final class CaseExtension implements ParameterResolver, AfterEachCallback, ExecutionCondition {
-    static final String NOT_YET_REACHED = "not yet reached: ";
+    static final String NOT_YET_REACHED = "pending: ";
 
     private static final Namespace NAMESPACE = Namespace.create(CaseExtension.class);
     private static final boolean ALL = System.getProperty("compat.all") != null;
@@ -28,10 +28,10 @@ public final class CaseExtension implements ParameterResolver, AfterEachCallback
     public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
         Optional<Case> tested = context.getTestMethod().map(method -> method.getAnnotation(Case.class));
         if (tested.isEmpty()) {
-            return ConditionEvaluationResult.enabled("not a case");
+            return ConditionEvaluationResult.enabled("not a conformance case");
         }
         if (tested.get().durable() && !Server.isHeadrace()) {
-            return ConditionEvaluationResult.disabled("The reference server keeps nothing over a restart");
+            return ConditionEvaluationResult.disabled("the reference server loses its data on restart");
         }
         Set<String> missing = new TreeSet<>(Arrays.asList(tested.get().value()));
         missing.retainAll(Cases.notYetReached());
@@ -59,7 +59,7 @@ public final class CaseExtension implements ParameterResolver, AfterEachCallback
         own(context).close();
     }
 
-    /** The shared server; a crashed one is replaced, so that one test cannot fail all later ones. */
+    /** Returns the shared server. Replaces it after a crash so that one test cannot fail all later ones. */
     private static Server shared(ExtensionContext context) {
         Store store = context.getRoot().getStore(NAMESPACE);
         Shared shared = store.getOrComputeIfAbsent(Shared.class);
@@ -70,7 +70,7 @@ public final class CaseExtension implements ParameterResolver, AfterEachCallback
         return context.getStore(NAMESPACE).getOrComputeIfAbsent(Own.class);
     }
 
-    /** Lives as long as the test run. Closed by JUnit with its store. */
+    /** Holds the shared server for the whole test run. JUnit closes it with the root store. */
     static final class Shared implements AutoCloseable {
         private Server server = Server.start("shared");
 
@@ -88,7 +88,7 @@ public final class CaseExtension implements ParameterResolver, AfterEachCallback
         }
     }
 
-    /** What one test has opened. */
+    /** The resources opened for one test. */
     static final class Own implements AutoCloseable {
         private Optional<Client> client = Optional.empty();
         private Optional<Server> server = Optional.empty();

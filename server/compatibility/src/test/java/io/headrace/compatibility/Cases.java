@@ -12,16 +12,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The list of conformance cases and the list of those that the server has not yet reached. */
+/** Loads the conformance cases and the list of pending cases. */
 final class Cases {
     private Cases() {}
 
-    /** Case id to title, in the order of the list. */
+    /** Returns the case titles by ID, in file order. */
     static Map<String, String> titles() {
         return table("cases.tsv");
     }
 
-    /** What the letters before the number of a case stand for, in the order of the list of cases. */
+    /** Returns the subject titles by case ID prefix, in file order. */
     static Map<String, String> subjects() {
         return table("subjects.tsv");
     }
@@ -35,13 +35,13 @@ final class Cases {
         for (String line : lines(resource)) {
             int tab = line.indexOf('\t');
             if (tab <= 0 || table.put(line.substring(0, tab), line.substring(tab + 1)) != null) {
-                throw new IllegalStateException("Malformed or doubled in " + resource + ": " + line);
+                throw new IllegalStateException("malformed or duplicate line in " + resource + ": " + line);
             }
         }
         return table;
     }
 
-    /** Ids of cases that are not expected to pass yet. Their tests do not run unless {@code -Dcompat.all} is set. */
+    /** Returns the IDs of cases that are not yet expected to pass. Their tests run only with {@code -Dcompat.all}. */
     static Set<String> notYetReached() {
         return new LinkedHashSet<>(lines("not-yet-reached.txt"));
     }
@@ -49,7 +49,7 @@ final class Cases {
     private static List<String> lines(String resource) {
         try (InputStream in = Cases.class.getResourceAsStream("/" + resource)) {
             if (in == null) {
-                throw new IllegalStateException("No resource " + resource);
+                throw new IllegalStateException("resource not found: " + resource);
             }
             List<String> lines = new ArrayList<>();
             new String(in.readAllBytes(), StandardCharsets.UTF_8)

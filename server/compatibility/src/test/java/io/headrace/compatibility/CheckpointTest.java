@@ -209,14 +209,16 @@ class CheckpointTest {
         for (int i = 0; i < 3; i++) {
             awaitCheckpoint(reader);
         }
-        // Two intervals of two seconds, or nearly.
+        // Three checkpoints span roughly two 2-second intervals.
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofSeconds(3));
     }
 
     private static void awaitCheckpoint(EventStreamReader<String> reader) {
         long deadline = System.nanoTime() + Client.PATIENCE.toNanos();
         while (!reader.readNextEvent(100).isCheckpoint()) {
-            assertThat(System.nanoTime()).as("checkpoints come by themselves").isLessThan(deadline);
+            assertThat(System.nanoTime())
+                    .as("waiting for an automatic checkpoint")
+                    .isLessThan(deadline);
         }
     }
 
@@ -225,7 +227,7 @@ class CheckpointTest {
         client.stream("a", 1);
         client.group("g", automatic(client));
         EventStreamReader<String> reader = client.reader("r", "g");
-        // Once: if that gives it the first checkpoint already, another call would complete this.
+        // Read only once: if this read returns the first checkpoint, a second read would complete it.
         assertThat(client.reader("idle", "g").readNextEvent(300).getEvent()).isNull();
         awaitCheckpoint(reader);
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(6);

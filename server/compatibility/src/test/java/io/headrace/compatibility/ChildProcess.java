@@ -18,11 +18,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 
-/** One child process whose readiness is a line on its standard output. It never outlives this virtual machine. */
+/** A child process that signals readiness with a line on standard output. It is killed when this JVM exits. */
 final class ChildProcess {
-    /** Each of the many syncs of a start takes seconds while the disk is busy with what was written before a kill. */
+    /** Startup performs many syncs, and each can take seconds while the disk flushes data written before a kill. */
     private static final Duration READY = Duration.ofMinutes(5);
-    /** Of what it has said, in the error if it does not get ready: enough for a thread dump. */
+    /** Number of log lines included in a startup error, enough for a thread dump. */
     private static final int TOLD_LINES = 600;
 
     private static final Duration DUMP = Duration.ofSeconds(2);
@@ -30,7 +30,7 @@ final class ChildProcess {
     private final Process process;
     private final Thread hook;
     private final Path log;
-    /** Where what it says begins: before that is what an earlier one has said. */
+    /** The log offset of this process's output. Earlier bytes are from previous runs. */
     private final int logBegin;
 
     private final CompletableFuture<String> readyLine = new CompletableFuture<>();
@@ -39,15 +39,15 @@ final class ChildProcess {
         this.process = process;
         this.log = log;
         this.logBegin = logBegin;
-        this.hook = new Thread(this::destroy, "end " + log.getFileName());
+        this.hook = new Thread(this::destroy, "shutdown-" + log.getFileName());
         Runtime.getRuntime().addShutdownHook(hook);
     }
 
     /**
-     * Starts a process and waits until it is ready.
+     * Starts a process. Use {@link #awaitReady} to wait for readiness.
      *
-     * @param ready tells the line of standard output that means ready
-     * @param log both outputs are appended here
+     * @param ready matches the standard output line that signals readiness
+     * @param log the file to which standard output and standard error are appended
      */
     static ChildProcess start(List<String> command, Path directory, Path log, Predicate<String> ready) {
         try {
@@ -59,47 +59,47 @@ final class ChildProcess {
                     .redirectError(Redirect.appendTo(log.toFile()))
                     .start();
             ChildProcess child = new ChildProcess(process, log, logBegin);
-            Thread reader = new Thread(() -> child.copyOutput(ready), "output of " + log.getFileName());
+            Thread reader = new Thread(() -> child.copyOutput(ready), "output-" + log.getFileName());
             reader.setDaemon(true);
             reader.start();
             return child;
         } catch (IOException e) {
-            throw new UncheckedIOException("Cannot start " + command.get(0), e);
+            throw new UncheckedIOException("cannot start " + command.get(0), e);
         }
     }
 
-    /** The line that said ready; waits for it. */
+    /** Waits for the readiness line and returns it. */
     String awaitReady() {
         try {
             return readyLine.get(READY.toSeconds(), TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             kill();
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("Interrupted while the server starts", e);
+            throw new IllegalStateException("interrupted while waiting for the server to start", e);
         } catch (TimeoutException e) {
-            throw failed("The server did not get ready in " + READY.toMinutes() + " min", e);
+            throw failed("server did not become ready within " + READY.toMinutes() + " min", e);
         } catch (ExecutionException e) {
-            throw failed("The server ended instead of getting ready", e);
+            throw failed("server exited during startup", e);
         }
     }
 
-    /** Has its threads told, if it still has some, and ends it. */
+    /** Triggers a thread dump if the process is alive, kills it, and returns an exception with the log tail. */
     private IllegalStateException failed(String what, Exception cause) {
         List<String> said = said();
         String last = said.get(said.size() - 1);
         if (process.isAlive()) {
             signal("QUIT");
-            // Nothing tells when the whole dump is written.
+            // There is no signal that the dump is complete, so wait a fixed time.
             process.onExit()
                     .completeOnTimeout(process, DUMP.toSeconds(), TimeUnit.SECONDS)
                     .join();
         }
         kill();
         return new IllegalStateException(
-                what + ": " + last + "\nThe end of " + log + ":\n" + String.join("\n", said()), cause);
+                what + ": " + last + "\nLast lines of " + log + ":\n" + String.join("\n", said()), cause);
     }
 
-    /** The end of what it has said. */
+    /** Returns the last lines of the process output. */
     private List<String> said() {
         try {
             byte[] all = Files.readAllBytes(log);
@@ -107,7 +107,7 @@ final class ChildProcess {
                     .lines()
                     .toList();
             return lines.isEmpty()
-                    ? List.of("it has said nothing")
+                    ? List.of("(no output)")
                     : lines.subList(Math.max(0, lines.size() - TOLD_LINES), lines.size());
         } catch (IOException e) {
             return List.of(e.toString());
@@ -118,7 +118,7 @@ final class ChildProcess {
         return process.isAlive();
     }
 
-    /** As {@code kill -9}; returns when the process is gone, with all that it has started. */
+    /** Sends SIGKILL to the process and its descendants and waits for them to exit. */
     void kill() {
         List<ProcessHandle> started = process.descendants().toList();
         destroy();
@@ -128,16 +128,16 @@ final class ChildProcess {
     }
 
     /**
-     * Sends it a signal.
+     * Sends a signal to the process.
      *
-     * @param name as {@code kill} knows it, such as {@code STOP}
+     * @param name the signal name as accepted by {@code kill}, such as {@code STOP}
      */
     void signal(String name) {
         try {
             Process kill = new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())).start();
             int status = kill.waitFor();
             if (status != 0) {
-                throw new IllegalStateException("kill -" + name + " ended with " + status);
+                throw new IllegalStateException("kill -" + name + " exited with status " + status);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -165,6 +165,6 @@ final class ChildProcess {
         } catch (IOException e) {
             readyLine.completeExceptionally(e);
         }
-        readyLine.completeExceptionally(new IllegalStateException("The server ended before it was ready"));
+        readyLine.completeExceptionally(new IllegalStateException("server exited before becoming ready"));
     }
 }

@@ -59,11 +59,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The published client as one test uses it: a scope name that nobody else has, the factories of that scope, and
- * everything opened through this object, closed with it in reverse order.
+ * A per-test Pravega client fixture with a unique scope and its factories. Closing the fixture closes all resources
+ * opened through it, in reverse order.
  */
 final class Client implements AutoCloseable {
-    /** How long an event that exists may take to be read. */
+    /** Timeout for reading an event that is known to exist. */
     static final Duration PATIENCE = Duration.ofSeconds(30);
 
     static final UTF8StringSerializer STRINGS = new UTF8StringSerializer();
@@ -93,19 +93,19 @@ final class Client implements AutoCloseable {
                 ClientConfig.builder().controllerURI(server.controller()).build());
     }
 
-    /** A client with settings of its own, such as credentials. */
+    /** Creates a client with a custom configuration, such as credentials. */
     Client(Server server, String scope, ClientConfig config) {
         this.server = server;
         this.scope = scope;
         this.config = config;
     }
 
-    /** Another client of the same server, with a scope of its own. Closed with this one. */
+    /** Creates a client for the same server with a new scope. It is closed with this client. */
     Client other() {
         return own(new Client(server));
     }
 
-    /** Another client of the same server in the same scope, such as another process would be. */
+    /** Creates an independent client for the same server and scope, to simulate another process. */
     Client twin() {
         return own(new Client(server, scope));
     }
@@ -118,7 +118,7 @@ final class Client implements AutoCloseable {
         return server.controller();
     }
 
-    /** Where the server answers over HTTP; it must be Headrace, started by these tests. */
+    /** Returns the HTTP gateway URI. Requires a Headrace server started by the tests. */
     URI http() {
         return ((HeadraceProcess) server).http();
     }
@@ -142,8 +142,8 @@ final class Client implements AutoCloseable {
     }
 
     /**
-     * The usual factory, but for a scheduler that forgets what is cancelled. The client's own remembers each connection for
-     * twenty seconds after its end, a megabyte for each, and each writer and each transaction has some: they fill the heap.
+     * Returns a factory whose scheduler removes cancelled tasks. The default scheduler retains each closed connection
+     * (1 MB) for 20 seconds. Every writer and transaction opens connections, which would exhaust the heap.
      */
     synchronized EventStreamClientFactory events() {
         if (events == null) {
@@ -170,7 +170,10 @@ final class Client implements AutoCloseable {
         return own(BatchClientFactory.withScope(scope, config));
     }
 
-    /** The interface behind the factories, for what has no public method: scaling by hand, segment queries. */
+    /**
+     * Returns the internal controller client, for operations without a public API such as manual scaling and segment
+     * queries.
+     */
     synchronized Controller controller() {
         if (controller == null) {
             controller = own(new ControllerImpl(
@@ -203,14 +206,14 @@ final class Client implements AutoCloseable {
         return executor;
     }
 
-    /** A part of a test that may throw. */
+    /** A test task that may throw. */
     interface Task {
         void run() throws Exception;
     }
 
     /**
-     * Runs a part of the test beside it, in a thread of its own: those of {@link #executor} are for the client, which waits
-     * for ever if they are taken. Interrupted when this object is closed.
+     * Runs a task on a dedicated thread, which is interrupted on close. Does not use {@link #executor}, because the
+     * Pravega client hangs if those threads are busy.
      */
     Future<?> inBackground(Task task) {
         return inBackground(() -> {
@@ -219,7 +222,7 @@ final class Client implements AutoCloseable {
         });
     }
 
-    /** As the other method, for a part that has a result. */
+    /** Runs a task on a dedicated thread and returns its future result. */
     synchronized <T> Future<T> inBackground(Callable<T> task) {
         if (background == null) {
             ExecutorService created = Executors.newCachedThreadPool();
@@ -229,27 +232,27 @@ final class Client implements AutoCloseable {
         return background.submit(task);
     }
 
-    /** Closes {@code resource} when the test ends. Closing it earlier, or twice, is harmless. */
+    /** Registers {@code resource} to be closed after the test. Closing it earlier or twice is harmless. */
     synchronized <T extends AutoCloseable> T own(T resource) {
         opened.push(resource);
         return resource;
     }
 
-    /** The client of one segment's properties, which can also truncate that segment behind the controller's back. */
+    /** Returns a segment metadata client, which can also truncate the segment without involving the controller. */
     SegmentMetadataClient segment(String stream, long id) {
         return own(new SegmentMetadataClientFactoryImpl(controller(), pool())
                 .createSegmentMetadataClient(
                         new Segment(scope, stream, id), DelegationTokenProviderFactory.createWithEmptyToken()));
     }
 
-    /** The scope of this test, made now if it was not there. */
+    /** Creates the test's scope if it does not exist, and returns its name. */
     String createScope() {
         boolean created = streams().createScope(scope);
         assertThat(created || streams().checkScopeExists(scope)).isTrue();
         return scope;
     }
 
-    /** A new stream in the scope of this test, with a fixed number of segments. */
+    /** Creates a stream with a fixed segment count in the test's scope. */
     String stream(String name, int segments) {
         createScope();
         assertThat(streams().createStream(scope, name, fixed(segments))).isTrue();
@@ -267,8 +270,8 @@ final class Client implements AutoCloseable {
     }
 
     /**
-     * A group over whole streams, without automatic checkpoints. Its readers look at the group's state before each read,
-     * so that a checkpoint is the next thing they see.
+     * Creates a reader group without bounds or automatic checkpoints. Its readers refresh the group state before each
+     * read, so they see a checkpoint immediately.
      */
     ReaderGroup group(String name, String... streamNames) {
         ReaderGroupConfig.ReaderGroupConfigBuilder builder =
@@ -279,7 +282,10 @@ final class Client implements AutoCloseable {
         return group(name, builder.build());
     }
 
-    /** A group over whole streams with frequent checkpoints: its readers go on past replaced segments by themselves. */
+    /**
+     * Creates an unbounded reader group with frequent checkpoints, so its readers advance to successor segments
+     * automatically.
+     */
     ReaderGroup checkpointedGroup(String name, String... streamNames) {
         ReaderGroupConfig.ReaderGroupConfigBuilder builder = ReaderGroupConfig.builder()
                 .automaticCheckpointIntervalMillis(500)
@@ -291,9 +297,9 @@ final class Client implements AutoCloseable {
     }
 
     /**
-     * A new group. The client looks for the end of a checkpoint twice a second, one look after the other; one that has to
-     * wait for its turn runs in the internal executor. That of a manager made the usual way has one thread, so that such
-     * a look waits for itself until it times out. This one has several.
+     * Creates a reader group with a multi-threaded internal executor. The client polls for checkpoint completion twice
+     * per second, and queued polls run on that executor. With the default single thread, a queued poll deadlocks until
+     * it times out.
      */
     ReaderGroup group(String name, ReaderGroupConfig groupConfig) {
         assertThat(groups().createReaderGroup(name, groupConfig)).isTrue();
@@ -314,12 +320,17 @@ final class Client implements AutoCloseable {
         return writer(stream, STRINGS, writerConfig);
     }
 
-    /** A writer of something else than strings. All of them are made here, so that they can be closed while a stream scales. */
+    /**
+     * Creates a writer with a custom serializer. All writers are created here so that they can be closed safely while a
+     * stream scales.
+     */
     <T> EventStreamWriter<T> writer(String stream, Serializer<T> serializer, EventWriterConfig writerConfig) {
         return own(new PublishedWriter<>(events().createEventWriter(stream, serializer, writerConfig)));
     }
 
-    /** Transactions with a lease of ten seconds, the shortest there is; they are pinged until they end. */
+    /**
+     * Creates a transactional writer with the minimum lease of 10 seconds. It pings transactions until they complete.
+     */
     TransactionalEventStreamWriter<String> transactions(String stream) {
         return own(events().createTransactionalEventWriter(
                         stream,
@@ -329,7 +340,7 @@ final class Client implements AutoCloseable {
                                 .build()));
     }
 
-    /** Writes with the key {@code k} and waits for all acknowledgements. */
+    /** Writes events with routing key {@code k} and waits for all acknowledgements. */
     void write(String stream, String... values) {
         try (EventStreamWriter<String> writer = writer(stream)) {
             for (String value : values) {
@@ -338,12 +349,12 @@ final class Client implements AutoCloseable {
         }
     }
 
-    /** An event of exactly {@code size} bytes with its 8-byte header. */
+    /** Returns an event of exactly {@code size} bytes, including its 8-byte header. */
     static String sized(String prefix, int size) {
         return prefix + "x".repeat(size - 8 - prefix.length());
     }
 
-    /** The next event, passing over checkpoints; the test fails when none comes. */
+    /** Returns the next event, skipping checkpoints. Fails on timeout. */
     static String next(EventStreamReader<String> reader) {
         return nextRead(reader).getEvent();
     }
@@ -356,7 +367,7 @@ final class Client implements AutoCloseable {
                 return read;
             }
         }
-        return fail("No event within " + PATIENCE);
+        return fail("no event received within " + PATIENCE);
     }
 
     static List<String> next(EventStreamReader<String> reader, int count) {
@@ -367,21 +378,24 @@ final class Client implements AutoCloseable {
         return events;
     }
 
-    /** Asserts that there is nothing to read now. */
+    /** Asserts that neither an event nor a checkpoint is available. */
     static void nothing(EventStreamReader<String> reader) {
         EventRead<String> read = reader.readNextEvent(300);
         assertThat(read.getEvent()).isNull();
         assertThat(read.isCheckpoint()).isFalse();
     }
 
-    /** Asserts that there is no event to read now, in a group whose automatic checkpoints may come at any time. */
+    /** Asserts that no event is available, ignoring an automatic checkpoint. */
     static void noEvent(EventStreamReader<String> reader) {
         EventRead<String> read = reader.readNextEvent(300);
         assertThat((read.isCheckpoint() ? reader.readNextEvent(300) : read).getEvent())
                 .isNull();
     }
 
-    /** Waits for something that a reader takes part in, which it does only while it is asked for events. It gets none. */
+    /**
+     * Polls the reader until {@code outcome} completes, asserting that no events arrive. Readers take part in group
+     * operations only while polled.
+     */
     static <T> T whileReading(EventStreamReader<String> reader, CompletableFuture<T> outcome) throws Exception {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         while (!outcome.isDone() && System.nanoTime() < deadline) {
@@ -391,15 +405,17 @@ final class Client implements AutoCloseable {
     }
 
     /**
-     * What is left in the segments of a reader, all of which are sealed. At the next checkpoint it goes on with the
-     * successors of those whose end it has come to by then, and of no others.
+     * Returns the remaining events in the reader's segments, which must all be sealed. At the next checkpoint, the
+     * reader advances only past segments that it has fully read.
      */
     static List<String> readToTheEnd(EventStreamReader<String> reader) {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         List<String> events = new ArrayList<>();
         EventRead<String> read = reader.readNextEvent(100);
         while (read.getEvent() != null || !hasEnded(read.getPosition())) {
-            assertThat(System.nanoTime()).as("time, at %s", read.getPosition()).isLessThan(deadline);
+            assertThat(System.nanoTime())
+                    .as("waiting for the end of all segments, at %s", read.getPosition())
+                    .isLessThan(deadline);
             if (read.getEvent() != null) {
                 events.add(read.getEvent());
             }
@@ -414,7 +430,7 @@ final class Client implements AutoCloseable {
         return !offsets.isEmpty() && offsets.stream().allMatch(offset -> offset < 0);
     }
 
-    /** Takes a checkpoint that the group's only reader passes; nothing else may be read meanwhile. */
+    /** Takes a checkpoint in a single-reader group, asserting that no events arrive in the meantime. */
     Checkpoint checkpoint(ReaderGroup group, EventStreamReader<String> reader, String name) {
         CompletableFuture<Checkpoint> checkpoint = group.initiateCheckpoint(name, executor());
         EventRead<String> read = reader.readNextEvent(10_000);
@@ -424,7 +440,7 @@ final class Client implements AutoCloseable {
         return checkpoint.orTimeout(30, TimeUnit.SECONDS).join();
     }
 
-    /** Everything in the streams, read by a new group with one reader, until {@code count} events have come. */
+    /** Reads the streams with a new single-reader group, expecting exactly {@code count} events. */
     List<String> readAll(int count, String... streamNames) {
         String group = "all" + NUMBER.incrementAndGet();
         group(group, streamNames);
@@ -442,9 +458,12 @@ final class Client implements AutoCloseable {
             try {
                 resource.close();
             } catch (Exception e) {
-                // What a test left half open must not hide the test's own outcome.
+                // Cleanup failures must not mask the test result.
                 System.err.printf(
-                        Locale.ROOT, "close %s: %s%n", resource.getClass().getSimpleName(), e);
+                        Locale.ROOT,
+                        "Failed to close %s: %s%n",
+                        resource.getClass().getSimpleName(),
+                        e);
             }
             resource = poll();
         }

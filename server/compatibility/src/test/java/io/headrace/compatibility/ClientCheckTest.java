@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 
-@DisplayName("Checks that the client makes itself")
+@DisplayName("Client-side validation")
 class ClientCheckTest {
     @Case("CLI-01")
     void aGroupNeedsAStream() {

@@ -22,7 +22,7 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Runs the published client for the fault suite of the module {@code server}. Reads commands from standard input:
+ * Runs the Pravega client for the fault suite in the {@code server} module. Reads commands from standard input:
  *
  * <pre>
  * write SCOPE/STREAM KEY EVENT
@@ -46,7 +46,7 @@ final class ClientDriver {
         this.responses = responses;
     }
 
-    /** The argument is the URI of the controllers. */
+    /** Takes the controller URI as its only argument. */
     public static void main(String[] arguments) {
         PrintStream responses = System.out;
         System.setOut(System.err);

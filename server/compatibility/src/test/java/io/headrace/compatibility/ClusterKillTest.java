@@ -22,8 +22,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** Each node of a cluster is killed once while the published client is at work. With {@code -Dheadrace.faults.minutes=1} only: it takes minutes. */
-@DisplayName("A cluster over kills")
+/**
+ * Kills each cluster node once under load from the Pravega client. Takes minutes, so it runs only with
+ * {@code -Dheadrace.faults.minutes=1}.
+ */
+@DisplayName("Cluster failover")
 @EnabledIfSystemProperty(named = "headrace.faults.minutes", matches = "[1-9][0-9]*")
 class ClusterKillTest {
     private static final int KEYS = 16;
@@ -75,13 +78,13 @@ class ClusterKillTest {
         }
     }
 
-    /** A round is flushed before the next, so what is acknowledged comes from all segments. */
+    /** Waits for writes and commits to progress. Each round is flushed, so the acknowledgements cover all segments. */
     private static void goOn(KeyWriter writer, Future<?> writing, AtomicLong commits, Future<?> committing)
             throws Exception {
         long enough = commits.get() + 3;
         writer.awaitAcknowledged(writer.acknowledged() + EVENTS, writing);
         while (commits.get() < enough) {
-            assertThat(committing.isDone()).as("no more transactions").isFalse();
+            assertThat(committing.isDone()).as("transaction task has stopped").isFalse();
             TimeUnit.MILLISECONDS.sleep(10);
         }
     }
@@ -115,7 +118,7 @@ class ClusterKillTest {
             try {
                 order.readOnce(reader);
             } catch (ServerTimeoutException e) {
-                // Nobody had the segment for longer than the client waits. It asks again with the next read.
+                // The segment had no owner for longer than the client's timeout. The next read retries.
             }
         }
     }
@@ -133,7 +136,7 @@ class ClusterKillTest {
         }
     }
 
-    /** Reads all transactions, the last of which may be committed in a moment; each is there with all its parts. */
+    /** Asserts that every committed transaction is fully readable. The last commit may still be in progress. */
     private static void assertTransactions(Client client, Set<Integer> committed) {
         client.group("h", "t");
         EventStreamReader<String> reader = client.reader("r3", "h");

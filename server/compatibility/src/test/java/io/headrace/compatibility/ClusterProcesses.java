@@ -8,7 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A small cluster of the packaged Headrace: ZooKeeper, one bookie, and two nodes, each of which can be killed. */
+/**
+ * A small cluster run from the packaged distribution: ZooKeeper, one bookie, and two nodes that can be killed
+ * individually.
+ */
 final class ClusterProcesses implements Server {
     private static final int NODES = 2;
     private static final List<String> PORTS = List.of("--controller-port", "--store-port", "--http-port", "--bus-port");
@@ -30,7 +33,7 @@ final class ClusterProcesses implements Server {
                 Stream.generate(TestPorts::next).limit(2 + NODES * PORTS.size()).toList();
     }
 
-    /** Starts everything; returns when it serves. */
+    /** Starts the cluster and waits until it is ready. */
     static ClusterProcesses start(String name, Path home, Path logs) {
         Path launcher = home.resolve("headrace").toAbsolutePath().normalize();
         ClusterProcesses cluster = new ClusterProcesses(name, launcher, logs);
@@ -96,19 +99,19 @@ final class ClusterProcesses implements Server {
                 command, data, logs.resolve(name + "-" + what + ".log"), line -> line.startsWith("READY "));
     }
 
-    /** As {@code kill -9}; returns when the process is gone. */
+    /** Sends SIGKILL to a node and waits for it to exit. */
     void kill(int node) {
         nodes.get(node).kill();
     }
 
-    /** Starts a node that was killed; returns when it is ready. */
+    /** Restarts a killed node and waits until it is ready. */
     void restart(int node) {
         ChildProcess process = launchNode(node);
         nodes.set(node, process);
         process.awaitReady();
     }
 
-    /** Both controllers. */
+    /** Returns a URI that lists both controllers. */
     @Override
     public URI controller() {
         return URI.create("tcp://127.0.0.1:" + port(0, 0) + ",127.0.0.1:" + port(1, 0));

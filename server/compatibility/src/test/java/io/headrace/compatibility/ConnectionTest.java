@@ -72,7 +72,7 @@ class ConnectionTest {
         ClientConfig nobody = ClientConfig.builder()
                 .controllerURI(URI.create("tcp://127.0.0.1:" + closedPort()))
                 .build();
-        // As the client's own configuration, but for the number of attempts, which last for a minute and a half.
+        // Use fewer retries than the default, which would take 90 seconds.
         ControllerImplConfig fewAttempts = ControllerImplConfig.builder()
                 .clientConfig(nobody)
                 .retryAttempts(3)
@@ -113,10 +113,12 @@ class ConnectionTest {
         }
     }
 
-    /** The client gives a call two minutes; here it is a second. */
+    /** Uses a one-second call timeout instead of the default two minutes. */
     @Case("CON-05")
     void aSilentServer() throws Exception {
-        assumeThat(Server.isHeadrace()).as("the server can be paused").isTrue();
+        assumeThat(Server.isHeadrace())
+                .as("requires a server that can be paused")
+                .isTrue();
         try (HeadraceProcess server = Server.startHeadrace("silent");
                 Client client = new Client(server)) {
             client.stream("a", 1);
@@ -135,13 +137,13 @@ class ConnectionTest {
                     .isInstanceOf(RetriesExhaustedException.class);
             assertThat(created).isNotDone();
             server.resume();
-            // One of the attempts has made it; whether the one that is answered is not known.
+            // The result may be true or false, because an attempt that timed out may have created the stream.
             assertThat(created.get(60, TimeUnit.SECONDS)).isNotNull();
             assertThat(SegmentIds.current(client, "b")).hasSize(3);
         }
     }
 
-    /** A connection to the controller on which a call may take a second, and is made again so many times at most. */
+    /** Opens a controller connection with a one-second call timeout and the given number of attempts. */
     private static Controller impatient(Client client, int attempts) {
         ControllerImplConfig config = ControllerImplConfig.builder()
                 .clientConfig(client.config())
@@ -247,7 +249,7 @@ class ConnectionTest {
         }
     }
 
-    /** A frame without flags, about the connection as a whole. */
+    /** Writes a connection-level HTTP/2 frame without flags. */
     private static void writeFrame(DataOutputStream out, int type, byte[] payload) throws IOException {
         out.write(new byte[] {0, 0, (byte) payload.length, (byte) type, 0, 0, 0, 0, 0});
         out.write(payload);

@@ -26,8 +26,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Writes what the published client makes of positions, cuts, pointers, watermarks and versions: the file that the reactive
- * client's tests read. A line has the kind, the bytes or the text, and what they stand for. Argument: the file.
+ * Generates test vectors for the reactive client: positions, stream cuts, event pointers, watermarks and versions as
+ * serialized by the Pravega client. Each line contains the type, the serialized form and the expected value. Argument:
+ * the output file.
  */
 final class Corpus {
     private static final int EACH = 12;
@@ -59,12 +60,12 @@ final class Corpus {
         return HexFormat.of().formatHex(copy);
     }
 
-    /** Small ones, and such as need each length of a compact number. */
+    /** Returns a random offset, distributed to cover every encoded length of a compact number. */
     private long offset() {
         return random.nextLong() >>> (3 + random.nextInt(61));
     }
 
-    /** Ids of segments in two epochs. */
+    /** Returns a segment ID in one of two epochs. */
     private long segment(int i) {
         return ((long) (i % 2) << 32) + i;
     }

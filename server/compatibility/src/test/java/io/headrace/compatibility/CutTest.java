@@ -229,9 +229,9 @@ class CutTest {
     }
 
     /**
-     * Reads to the end of sealed segments, which ends them at the next checkpoint, and takes up their successors.
+     * Reads sealed segments to the end and takes a checkpoint, so that the reader acquires their successors.
      *
-     * @return what the first of these has brought by then, if it was that fast
+     * @return the first successor event if it has already arrived, otherwise an empty list
      */
     private static List<String> readToTheEnd(
             Client client, ReaderGroup group, EventStreamReader<String> reader, String checkpoint) {
@@ -258,7 +258,7 @@ class CutTest {
     }
 
     private static Map<Segment, Long> positions(Client client, Map<Stream, StreamCut> cuts) {
-        return Objects.requireNonNull(cuts.get(client.named("a")), "no cut of stream a")
+        return Objects.requireNonNull(cuts.get(client.named("a")), "no stream cut for stream a")
                 .asImpl()
                 .getPositions();
     }

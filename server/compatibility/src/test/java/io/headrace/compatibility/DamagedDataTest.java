@@ -15,22 +15,22 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The published client at a chunk that is corrupt in the middle of an event. */
-@DisplayName("Damaged data")
+/** Tests the Pravega client against a chunk that is corrupt in the middle of an event. */
+@DisplayName("Corrupt data")
 class DamagedDataTest {
     @Test
     void readerFailsAtDamageAndResumesAfterSkip() throws Exception {
         assumeThat(Server.isHeadrace())
-                .as("a server whose chunks can be damaged")
+                .as("requires access to the server's chunk files")
                 .isTrue();
         try (HeadraceProcess server = Server.startHeadrace("damaged-data", "--tier2-delay", "100ms");
                 Client client = new Client(server)) {
             client.stream("s", 1);
-            // More than a MiB, after which the server notes an event boundary.
+            // Write more than 1 MiB so that the server records an event boundary.
             client.write("s", "before", Client.sized("", 1_200_000));
             client.write("s", "after");
             Path chunk = awaitChunk(server);
-            // Once this is acknowledged, the earlier record of the flush is durable too.
+            // Once this write is acknowledged, the preceding flush record is also durable.
             client.write("s", "last");
             server.kill();
             byte[] content = Files.readAllBytes(chunk);

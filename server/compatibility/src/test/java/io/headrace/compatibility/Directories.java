@@ -10,7 +10,7 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Temporary directories of servers. */
+/** Utilities for temporary server directories. */
 final class Directories {
     private Directories() {}
 
@@ -22,7 +22,7 @@ final class Directories {
         }
     }
 
-    /** Removes a tree whose owner has ended. */
+    /** Deletes a directory tree that is no longer in use. */
     static void remove(Path root) {
         try {
             Files.walkFileTree(root, new SimpleFileVisitor<>() {
@@ -43,7 +43,7 @@ final class Directories {
         }
     }
 
-    /** Bytes of all files of a tree whose owner may be at work. */
+    /** Returns the total size of a directory tree in bytes. Tolerates concurrent modification. */
     static long size(Path root) {
         AtomicLong bytes = new AtomicLong();
         try {

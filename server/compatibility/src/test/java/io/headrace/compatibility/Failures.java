@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
-/** Assertions on how calls fail. */
+/** Assertions for failing calls. */
 final class Failures {
     private Failures() {}
 
@@ -28,31 +28,31 @@ final class Failures {
                 return;
             }
         }
-        fail("No gRPC status in the failure", thrown);
+        fail("exception has no gRPC status", thrown);
     }
 
-    /** What the future fails with; the test fails when it does not. */
+    /** Asserts that the future fails, and returns the cause. */
     static Throwable failure(CompletableFuture<?> future) {
         try {
             Object value = future.get(60, TimeUnit.SECONDS);
-            return fail("Completed with " + value);
+            return fail("expected a failure, got " + value);
         } catch (ExecutionException e) {
             Throwable cause = e.getCause();
             return cause == null ? e : cause;
         } catch (TimeoutException e) {
-            return fail("Neither completed nor failed", e);
+            return fail("timed out waiting for the future to fail", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return fail("Interrupted", e);
         }
     }
 
-    /** For calls that must not return. */
+    /** Fails the test. Wraps calls that are expected to throw. */
     static void unexpected(Object value) {
-        fail("Not refused: " + value);
+        fail("expected an exception, got " + value);
     }
 
-    /** A writer may say that it has given up, but it must say something. */
+    /** Asserts that the call either returns or fails with exhausted retries, rather than hanging. */
     static void assertEnds(ThrowingCallable call) {
         assertThat(catchThrowable(call))
                 .satisfiesAnyOf(thrown -> assertThat(thrown).isNull(), thrown -> assertThat(thrown)

@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** The program {@code GroupPeer.java} of the reactive client: in a process of its own that does what it is told. */
+/** Runs the reactive client program {@code GroupPeer.java} in a child process and sends it commands. */
 final class GroupPeerProcess implements AutoCloseable {
     private static final long PATIENCE_SECONDS = 90;
 
-    /** What it has read, with its position as bytes. */
+    /** An event read by the peer, with its hex-encoded pointer and position. */
     record Read(String value, String pointer, String position) {}
 
     private final Process process;
@@ -28,7 +28,7 @@ final class GroupPeerProcess implements AutoCloseable {
     private GroupPeerProcess(Process process) {
         this.process = process;
         this.commands = process.outputWriter(StandardCharsets.UTF_8);
-        this.reader = new Thread(this::readOutput, "output of the peer");
+        this.reader = new Thread(this::readOutput, "peer-output");
         reader.setDaemon(true);
         reader.start();
     }
@@ -53,7 +53,7 @@ final class GroupPeerProcess implements AutoCloseable {
         } catch (IOException e) {
             answers.add("failed " + e);
         }
-        answers.add("failed: the peer has ended");
+        answers.add("failed: peer process exited");
     }
 
     private synchronized void add(Read event) {
@@ -61,19 +61,19 @@ final class GroupPeerProcess implements AutoCloseable {
         notifyAll();
     }
 
-    /** Waits until it has read so many events. */
+    /** Waits until the peer has read {@code count} events. */
     synchronized void awaitValues(int count) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
         while (events.size() < count) {
             long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
             if (left <= 0) {
-                throw new AssertionError("the peer has read " + events.size() + " of " + count + " events");
+                throw new AssertionError("timed out after the peer read " + events.size() + " of " + count + " events");
             }
             wait(left);
         }
     }
 
-    /** What it has read so far. */
+    /** Returns the events read so far. */
     synchronized List<Read> events() {
         return List.copyOf(events);
     }
@@ -82,13 +82,13 @@ final class GroupPeerProcess implements AutoCloseable {
         return events().stream().map(Read::value).toList();
     }
 
-    /** Has it do something, which must succeed; returns the words of each line that it has to say. */
+    /** Runs a command that must succeed, and returns its output lines split into words. */
     List<String[]> run(String command, Object... more) {
         send(command, more);
         return answer();
     }
 
-    /** Has it do something; {@link #answer} tells the end. */
+    /** Sends a command without waiting. Use {@link #answer} to get the result. */
     void send(String command, Object... more) {
         StringBuilder line = new StringBuilder(command);
         for (Object word : more) {
@@ -113,12 +113,12 @@ final class GroupPeerProcess implements AutoCloseable {
         return lines;
     }
 
-    /** The one word behind the first of the only line that it has to say. */
+    /** Runs a command and returns the second word of its single output line. */
     String ask(String command, Object... more) {
         return run(command, more).get(0)[1];
     }
 
-    /** How its reading has ended. */
+    /** Waits for the peer's reader to terminate and returns the status line. */
     String ending() {
         return next(endings);
     }
@@ -127,7 +127,7 @@ final class GroupPeerProcess implements AutoCloseable {
         try {
             String line = lines.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
             if (line == null) {
-                throw new AssertionError("the peer says nothing");
+                throw new AssertionError("timed out waiting for peer output");
             }
             return line;
         } catch (InterruptedException e) {
@@ -135,7 +135,7 @@ final class GroupPeerProcess implements AutoCloseable {
         }
     }
 
-    /** As {@code kill -9}; all that it has printed is known when this returns. */
+    /** Sends SIGKILL to the peer and waits until all its output is consumed. */
     void kill() {
         process.destroyForcibly();
         awaitEnd();
@@ -150,7 +150,7 @@ final class GroupPeerProcess implements AutoCloseable {
         }
     }
 
-    /** Lets it close its client and end. */
+    /** Shuts the peer down gracefully. */
     @Override
     public void close() {
         if (process.isAlive()) {

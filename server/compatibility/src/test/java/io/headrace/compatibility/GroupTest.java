@@ -385,7 +385,7 @@ class GroupTest {
                 .build();
     }
 
-    /** Segments move and end only at checkpoints: this group takes them by itself. */
+    /** Enables automatic checkpoints, because segments are reassigned and completed only at checkpoints. */
     private static ReaderGroupConfig checkpointing(Client client) {
         return ReaderGroupConfig.builder().automaticCheckpointIntervalMillis(500).groupRefreshTimeMillis(200).stream(
                         client.named("a"))

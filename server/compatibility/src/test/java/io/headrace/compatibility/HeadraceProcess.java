@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The packaged Headrace, standalone, in a process of its own on a temporary data directory. */
+/** Runs the packaged standalone server in a child process with a temporary data directory. */
 final class HeadraceProcess implements Server {
     private static final Pattern READY = Pattern.compile(
             "READY .*\"controller\":\"([^\"]*):(\\d+)\".*\"store\":\"[^\"]*:(\\d+)\".*\"http\":\"[^\"]*:(\\d+)\".*");
@@ -45,12 +45,16 @@ final class HeadraceProcess implements Server {
         return Integer.toString(TestPorts.next());
     }
 
-    /** @param options settings beside data directory and ports, as on the command line */
+    /**
+     * Starts the server.
+     *
+     * @param options command-line options other than the data directory and ports
+     */
     static HeadraceProcess start(String name, Path home, Path logs, String... options) {
         Path launcher = home.resolve("headrace").toAbsolutePath().normalize();
         if (!Files.isExecutable(launcher) || !Files.isDirectory(home.resolve("lib"))) {
-            throw new IllegalStateException("No packaged server at " + launcher
-                    + ": run 'mvn verify' at the top of the project, which packages it first");
+            throw new IllegalStateException(
+                    "no packaged server at " + launcher + ": run 'mvn verify' in the project root to package it");
         }
         return new HeadraceProcess(name, launcher, logs.resolve(name + ".log"), List.of(options));
     }
@@ -64,7 +68,7 @@ final class HeadraceProcess implements Server {
         return Integer.parseInt(ports.group(3));
     }
 
-    /** Where it answers questions over HTTP. */
+    /** Returns the HTTP gateway URI. */
     URI http() {
         return URI.create(
                 isSecured()
@@ -76,21 +80,21 @@ final class HeadraceProcess implements Server {
         return ports.group(1).startsWith("tls://");
     }
 
-    /** Where all of its data is. */
+    /** Returns the data directory. */
     Path data() {
         return data;
     }
 
-    /** The certificate by which clients of a server with access control know it. */
+    /** Returns the path of the certificate that clients of a secured server must trust. */
     String trust() {
         Matcher trust = TRUST.matcher(ports.group());
         if (!trust.find()) {
-            throw new IllegalStateException("No certificate in: " + ports.group());
+            throw new IllegalStateException("no certificate in readiness line: " + ports.group());
         }
         return trust.group(1);
     }
 
-    /** Everything that it has logged. */
+    /** Returns the full server log. */
     String logged() {
         try {
             return Files.readString(log);
@@ -99,12 +103,12 @@ final class HeadraceProcess implements Server {
         }
     }
 
-    /** What it says about the scaling of a stream; an error in words if it does not answer. */
+    /** Returns a stream's scaling status, or the error text if the request fails. */
     String scaling(String scope, String stream) {
         return get("/v1/scopes/" + scope + "/streams/" + stream + "/scaling");
     }
 
-    /** What it says about itself; an error in words if it does not answer. */
+    /** Returns the health report, or the error text if the request fails. */
     String health() {
         return get("/health");
     }
@@ -135,7 +139,7 @@ final class HeadraceProcess implements Server {
         process.kill();
     }
 
-    /** Stops the process where it is, until {@link #resume}; its connections stay. */
+    /** Suspends the process until {@link #resume}. Connections stay open. */
     void pause() {
         process.signal("STOP");
     }
@@ -150,7 +154,7 @@ final class HeadraceProcess implements Server {
         ports = awaitReady();
     }
 
-    /** As {@link #restart}, with other settings than before. */
+    /** Like {@link #restart}, but with different options. */
     void restartWith(String... others) {
         options = List.of(others);
         restart();
@@ -198,12 +202,12 @@ final class HeadraceProcess implements Server {
         Matcher matcher = READY.matcher(line);
         if (!matcher.matches()) {
             process.kill();
-            throw new IllegalStateException("Cannot understand: " + line);
+            throw new IllegalStateException("cannot parse readiness line: " + line);
         }
         return matcher;
     }
 
-    /** A command of the packaged program that talks to this server. */
+    /** Builds a CLI command that targets this server. */
     ProcessBuilder command(String... words) {
         List<String> line = new ArrayList<>(List.of(launcher.toString()));
         line.addAll(List.of(words));

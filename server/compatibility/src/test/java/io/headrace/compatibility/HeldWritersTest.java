@@ -15,23 +15,23 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A server that lets writers wait, since too much waits for a long-term storage that is away. */
-@DisplayName("While writers wait")
+/** Tests a server that blocks writers because long-term storage is unavailable and the backlog is too large. */
+@DisplayName("Writer backpressure")
 class HeldWritersTest {
     private static final String LAG_MIB = "16";
     private static final int EVENT_BYTES = 1_000_000;
 
-    /** The bound is checked some times a second, and a fast disk takes much in between. */
+    /** Well above the backlog limit, which is checked only a few times per second, so a fast disk can overshoot it. */
     private static final int MORE_EVENTS_THAN_MAY_WAIT = 100;
 
     @TempDir
     Path temporary;
 
-    /** Readers write, too: they change the state of their group, and wait until that is acknowledged. */
+    /** Readers also write: they update the group state and wait for the acknowledgement. */
     @Test
     void aGroupReadsOnAndPassesCheckpoints() throws Exception {
         assumeThat(Server.isHeadrace())
-                .as("a server whose storage can be taken away")
+                .as("requires control over the server's long-term storage")
                 .isTrue();
         Path storage = Files.createDirectory(temporary.resolve("storage"));
         Path away = temporary.resolve("away");
@@ -41,18 +41,19 @@ class HeldWritersTest {
                         storage.toUri().toString(),
                         "--tier2-lag-mib",
                         LAG_MIB,
-                        // On the disk of the journal data would stay where it is for long, and not wait.
+                        // By default, flushes to storage on the journal's disk are delayed, so no backlog would build
+                        // up.
                         "--tier2-delay",
                         "100ms");
                 Client client = new Client(server)) {
-            // From here on everything stays in the log, where it can be read.
+            // From now on, all data stays in the log, where it remains readable.
             Files.move(storage, away);
             Future<?> writing;
             try {
                 client.stream("read", 1);
                 client.stream("written", 1);
                 ReaderGroup group = client.group("g", "read");
-                // With connections of its own, as another program has them: those of a writer are not read from.
+                // Use separate connections, because the server stops reading from a blocked writer's connections.
                 Client other = client.twin();
                 other.write("read", "1", "2");
                 EventStreamWriter<String> writer = other.writer("written");

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
-/** What readers have seen: for each key the numbers must come one after the other, none twice, none left out. */
+/** Verifies that each key's sequence numbers are read in order, without duplicates or gaps. */
 final class KeyOrder {
     private final int[] next;
     private final AtomicLong count = new AtomicLong();
@@ -22,7 +22,7 @@ final class KeyOrder {
         return count.get();
     }
 
-    /** Reads until all readers together have {@code total} events. */
+    /** Reads until the combined count of all readers reaches {@code total}. */
     void read(EventStreamReader<String> reader, long total) {
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(4);
         while (count.get() < total) {
@@ -41,7 +41,7 @@ final class KeyOrder {
         }
     }
 
-    /** Reads one event, if there is one at hand. */
+    /** Reads one event if available. */
     void readOnce(EventStreamReader<String> reader) {
         String event = reader.readNextEvent(10).getEvent();
         if (event != null) {
@@ -49,17 +49,17 @@ final class KeyOrder {
         }
     }
 
-    /** The next event that was read. */
+    /** Verifies and records the next event. */
     synchronized void add(String event) {
         int end = event.indexOf('#');
         int key = Integer.parseInt(event.substring(0, end));
         int number = Integer.parseInt(event.substring(end + 1, event.indexOf('#', end + 1)));
-        assertThat(number).as("number of key %s", key).isEqualTo(next[key]);
+        assertThat(number).as("sequence number for key %s", key).isEqualTo(next[key]);
         next[key]++;
         count.incrementAndGet();
     }
 
-    /** Number of events of a key. */
+    /** Returns the number of events read for a key. */
     synchronized int count(int key) {
         return next[key];
     }
@@ -68,11 +68,11 @@ final class KeyOrder {
         assertThat(next).isEqualTo(writer.written);
     }
 
-    /** As {@link #assertComplete}, of the keys that the writer wrote. */
+    /** Like {@link #assertComplete}, but checks only the keys that the writer used. */
     synchronized void assertContains(KeyWriter writer) {
         for (int key = 0; key < next.length; key++) {
             if (writer.written[key] > 0) {
-                assertThat(next[key]).as("events of key %s", key).isEqualTo(writer.written[key]);
+                assertThat(next[key]).as("event count for key %s", key).isEqualTo(writer.written[key]);
             }
         }
         assertThat(Arrays.stream(writer.written).sum()).isPositive();

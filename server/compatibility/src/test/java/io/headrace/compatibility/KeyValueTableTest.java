@@ -67,7 +67,7 @@ class KeyValueTableTest {
                 table, KeyValueTableClientConfiguration.builder().build()));
     }
 
-    /** A new table with four partitions. */
+    /** Creates and opens a table with four partitions. */
     private static KeyValueTable table(Client client) {
         client.createScope();
         assertThat(create(client, "t")).isTrue();
@@ -82,7 +82,7 @@ class KeyValueTableTest {
         return StandardCharsets.ISO_8859_1.decode(bytes.duplicate()).toString();
     }
 
-    /** A key of both parts, four and two characters long. */
+    /** Creates a key from a 4-character primary key and a 2-character secondary key. */
     private static TableKey key(String primary, String secondary) {
         return new TableKey(bytes(primary), bytes(secondary));
     }
@@ -95,7 +95,7 @@ class KeyValueTableTest {
         try {
             return future.get(60, TimeUnit.SECONDS);
         } catch (Exception e) {
-            throw new AssertionError("A call failed", e);
+            throw new AssertionError("table operation failed", e);
         }
     }
 
@@ -190,12 +190,12 @@ class KeyValueTableTest {
         }
     }
 
-    /** The part of a version's text that names the segment. */
+    /** Extracts the segment ID from a version string. */
     private static String segment(Version version) {
         return version.toString().substring(0, version.toString().indexOf(':'));
     }
 
-    /** What a call throws or its future fails with. */
+    /** Returns the exception thrown by the call or reported by its future. */
     private static Throwable catchFailure(Supplier<CompletableFuture<?>> call) {
         List<CompletableFuture<?>> made = new ArrayList<>(1);
         Throwable thrown = catchThrowable(() -> made.add(call.get()));
@@ -488,7 +488,7 @@ class KeyValueTableTest {
     }
 
     @Case("ADM-11")
-    @SuppressWarnings("deprecation") // The deprecated call is what is tested.
+    @SuppressWarnings("deprecation") // Tests the deprecated overload.
     void forcedDeletionOfAScopeWithTables(Client client) throws DeleteScopeFailedException {
         table(client);
         create(client, "u");

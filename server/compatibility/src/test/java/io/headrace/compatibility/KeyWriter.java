@@ -12,7 +12,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Writes {@code key#number} with numbers counted up for each key; one thread. */
+/** Writes {@code key#number} events with a sequence number per key. Only one thread may write. */
 final class KeyWriter {
     private static final int EVENT_LENGTH = 100;
     private static final int IN_FLIGHT = 50_000;
@@ -42,14 +42,14 @@ final class KeyWriter {
                 });
     }
 
-    /** One event for each key, so many times. */
+    /** Writes {@code rounds} events per key. */
     void writeRounds(int rounds) throws InterruptedException {
         for (int i = 0; i < rounds * written.length; i++) {
             write(i % written.length);
         }
     }
 
-    /** Waits until all is counted, too: the client's own flush ends before it has told of the last events. */
+    /** Flushes and waits for all callbacks, because the client's flush returns before the last futures complete. */
     void flush() {
         writer.flush();
         room.acquireUninterruptibly(IN_FLIGHT);
@@ -65,11 +65,11 @@ final class KeyWriter {
     void awaitAcknowledged(long count, Future<?> writing) throws InterruptedException, ExecutionException {
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
         while (acknowledged.get() < count) {
-            assertThat(System.nanoTime()).as("acknowledgements come").isLessThan(deadline);
+            assertThat(System.nanoTime()).as("waiting for acknowledgements").isLessThan(deadline);
             try {
                 writing.get(10, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
-                // It writes on.
+                // The writer is still running.
             }
         }
     }

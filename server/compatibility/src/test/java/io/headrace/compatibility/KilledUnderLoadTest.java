@@ -15,11 +15,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * A server that is killed while it is written to as fast as it can take it: by then it writes over files that its log had
- * used before.
- */
-@DisplayName("Killed under load")
+/** Kills the server under full write load, after it has started reusing log files. */
+@DisplayName("Crash under load")
 class KilledUnderLoadTest {
     private static final int KEYS = 4;
     private static final int KILLS = 2;
@@ -31,7 +28,7 @@ class KilledUnderLoadTest {
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void eachEventIsThereOnce() throws Exception {
-        assumeThat(Server.isHeadrace()).as("a server that keeps what it has").isTrue();
+        assumeThat(Server.isHeadrace()).as("requires a durable server").isTrue();
         try (HeadraceProcess server = Server.startHeadrace("killed-under-load");
                 Client client = new Client(server)) {
             client.stream("a", 2);

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 
-@DisplayName("Events over eight mebibytes")
+@DisplayName("Events larger than 8 MiB")
 class LargeEventTest {
     private static final int MEBIBYTE = 1 << 20;
 
@@ -60,7 +60,9 @@ class LargeEventTest {
                     client.inBackground(() -> writer.writeEvent("k", event).join());
             long deadline = System.nanoTime() + Client.PATIENCE.toNanos();
             while (server.storedBytes() < stored + 8 * MEBIBYTE) {
-                assertThat(System.nanoTime()).as("data arrives").isLessThan(deadline);
+                assertThat(System.nanoTime())
+                        .as("waiting for data to reach the server")
+                        .isLessThan(deadline);
             }
             assertThat(writing).isNotDone();
             server.kill();
@@ -113,10 +115,10 @@ class LargeEventTest {
         return Client.sized(prefix, mebibytes * MEBIBYTE);
     }
 
-    /** As {@code isEqualTo}, but a failure does not print the events. */
+    /** Like {@code isEqualTo}, but does not print the events on failure. */
     private static void assertSame(List<String> read, List<String> expected) {
         assertThat(read.stream().map(String::length).toList())
                 .isEqualTo(expected.stream().map(String::length).toList());
-        assertThat(read.equals(expected)).as("equal bytes").isTrue();
+        assertThat(read.equals(expected)).as("event contents are equal").isTrue();
     }
 }

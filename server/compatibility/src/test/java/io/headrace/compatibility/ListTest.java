@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 
-@DisplayName("Lists of scopes and streams, tags")
+@DisplayName("Listing and tags")
 class ListTest {
     @Tag(Server.CLUSTER)
     @Case({"LST-01", "LST-02"})

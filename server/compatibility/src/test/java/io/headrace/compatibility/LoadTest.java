@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 
-@DisplayName("Load: many, large and interrupted writes")
+@DisplayName("Load: high volume, large events and crashes")
 class LoadTest {
     @Case({"ORD-01", "WR-12", "HVY-01"})
     void aMillionEventsWithAThousandKeys(Client client) throws Exception {
@@ -209,7 +209,9 @@ class LoadTest {
     private static void awaitSize(Set<String> set, int size) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
         while (set.size() < size) {
-            assertThat(System.nanoTime()).as("%s of %s", set.size(), size).isLessThan(deadline);
+            assertThat(System.nanoTime())
+                    .as("%s of %s events committed", set.size(), size)
+                    .isLessThan(deadline);
             TimeUnit.MILLISECONDS.sleep(5);
         }
     }
@@ -222,6 +224,6 @@ class LoadTest {
                 return read.getEvent();
             }
         }
-        throw new AssertionError("no event within " + Client.PATIENCE);
+        throw new AssertionError("no event received within " + Client.PATIENCE);
     }
 }

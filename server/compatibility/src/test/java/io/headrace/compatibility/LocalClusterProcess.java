@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The cluster that {@code headrace cluster start} runs. All of its processes are killed and started together. */
+/** A cluster run by {@code headrace cluster start}. All its processes are killed and restarted together. */
 final class LocalClusterProcess implements Server {
     private static final int NODES = 3;
 
@@ -39,9 +39,9 @@ final class LocalClusterProcess implements Server {
     }
 
     /**
-     * Starts everything; returns when it serves.
+     * Starts the cluster and waits until it is ready.
      *
-     * @param options settings beside data directory and ports, as on the command line
+     * @param options command-line options other than the data directory and ports
      */
     static LocalClusterProcess start(String name, Path home, Path logs, String... options) {
         return new LocalClusterProcess(
@@ -57,7 +57,7 @@ final class LocalClusterProcess implements Server {
         return launched;
     }
 
-    /** All controllers. */
+    /** Returns a URI that lists all controllers. */
     @Override
     public URI controller() {
         return URI.create(IntStream.range(controllerPort, controllerPort + NODES)

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** {@code headrace mirror}, which follows one scope until it is killed. */
+/** Runs {@code headrace mirror} for one scope until killed. */
 final class MirrorProcess implements AutoCloseable {
     private static final Path LOG = Path.of(System.getProperty("compat.logs", "target/servers"), "mirror.log");
 
@@ -30,18 +30,18 @@ final class MirrorProcess implements AutoCloseable {
         return command;
     }
 
-    /** Waits until the target has once had everything. */
+    /** Waits until the initial copy is complete. */
     void awaitAll() {
         assertThat(process.awaitReady()).isNotEmpty();
     }
 
-    /** As {@code kill -9}. */
+    /** Sends SIGKILL to the process. */
     @Override
     public void close() {
         process.kill();
     }
 
-    /** Runs {@code headrace mirror} with a command of its own, such as {@code release}; returns what it has said. */
+    /** Runs a {@code headrace mirror} subcommand, such as {@code release}, and returns its output. */
     static String run(String what, Server from, Server to, String scope) throws IOException, InterruptedException {
         Process command = new ProcessBuilder(command(what, from, to, scope))
                 .redirectErrorStream(true)

@@ -17,17 +17,17 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** One group of three kinds of readers: the published client, the reactive one, and a WebSocket. */
-@DisplayName("Reader groups over WebSockets beside readers of both clients")
+/** Tests a reader group shared by the Pravega client, the reactive client and a WebSocket client. */
+@DisplayName("Reader groups with Pravega, reactive and WebSocket readers")
 class MixedGroupTest {
     private static final String STREAM = "a";
 
     private final List<String> published = new ArrayList<>();
 
-    /** What came over the WebSocket and was acknowledged. */
+    /** Events received and acknowledged over the WebSocket. */
     private final List<String> acknowledged = new ArrayList<>();
 
-    /** What the published reader and the WebSocket do all the time; the third is a program of its own. */
+    /** Polls the Pravega and WebSocket readers. The reactive reader runs in a separate process. */
     private final class Reading {
         private final Client client;
         private final EventStreamReader<String> reader;
@@ -47,7 +47,7 @@ class MixedGroupTest {
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
             while (!reached.getAsBoolean()) {
                 assertThat(System.nanoTime())
-                        .as("time, when %s events have been read", count())
+                        .as("waiting for the condition, %s events read", count())
                         .isLessThan(deadline);
                 readPublished();
                 if (member != null) {
@@ -63,7 +63,7 @@ class MixedGroupTest {
             }
         }
 
-        /** Loses the connection when an event has come over it that was not acknowledged. */
+        /** Drops the connection after receiving an event, without acknowledging it. */
         void lose(SocketMember member) {
             while (member.poll() == null) {
                 readPublished();
@@ -82,7 +82,7 @@ class MixedGroupTest {
 
     @Test
     void eachEventIsDealtWithOnce(Client client) throws Exception {
-        assumeThat(Server.isHeadrace()).as("a server with WebSockets").isTrue();
+        assumeThat(Server.isHeadrace()).as("requires WebSocket support").isTrue();
         client.stream(STREAM, 6);
         ReaderGroup group = client.checkpointedGroup("g", STREAM);
         GroupPeerProcess reactive = GroupPeerProcess.start(client, STREAM);
@@ -97,7 +97,7 @@ class MixedGroupTest {
         assertThat(acknowledged).isNotEmpty();
         assertThat(reactive.values()).isNotEmpty();
 
-        // Segments are replaced under all of them while it goes on.
+        // Scale the stream while all readers are active.
         Future<?> writing = client.inBackground(() -> ReactiveGroupTest.write(writer, 200, 200));
         assertThat(SegmentIds.scale(client, STREAM, List.of(0L, 1L, 2L), 0.0, 0.1, 0.2, 0.3, 0.4, 0.5))
                 .isTrue();
@@ -105,7 +105,7 @@ class MixedGroupTest {
         writing.get(60, TimeUnit.SECONDS);
         reading.until(first, () -> shares(group).getOrDefault("socket", 0) > 0);
 
-        // The connection is lost with events that were not acknowledged, and comes back.
+        // Drop the connection with unacknowledged events, then reconnect.
         writing = client.inBackground(() -> ReactiveGroupTest.write(writer, 400, 200));
         reading.lose(first);
         SocketMember second = SocketMember.join(client, "g", "socket");
@@ -113,7 +113,7 @@ class MixedGroupTest {
         writing.get(60, TimeUnit.SECONDS);
         ReactiveGroupTest.assertEach(600, published, reactive.values(), acknowledged);
 
-        // It is lost again, and does not.
+        // Drop the connection again, this time permanently.
         reading.until(second, () -> shares(group).getOrDefault("socket", 0) > 0);
         writing = client.inBackground(() -> ReactiveGroupTest.write(writer, 600, 100));
         reading.lose(second);
@@ -123,7 +123,7 @@ class MixedGroupTest {
         assertThat(group.getOnlineReaders()).containsExactlyInAnyOrder("published", "reactive");
     }
 
-    /** Whether each of the three has something to read. */
+    /** Returns whether all three readers own at least one segment. */
     private static boolean haveAll(ReaderGroup group) {
         return shares(group).size() == 3 && !shares(group).containsValue(0);
     }

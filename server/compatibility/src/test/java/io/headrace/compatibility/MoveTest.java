@@ -25,15 +25,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** Programs of the published client move to Headrace while everything goes on. */
-@DisplayName("Moving in")
+/** Tests live migration of Pravega client applications to Headrace. */
+@DisplayName("Migration")
 class MoveTest {
     private static final int KEYS = 8;
 
-    /** Where the fourth event of a stream of one-letter events begins. */
+    /** Offset of the fourth event in a stream of one-character events. */
     private static final long FOURTH = 27;
 
-    /** From a real Pravega, which needs a network namespace of its own: see the profile {@code move}. */
+    /** Uses a real Pravega server, which needs a separate network namespace. See the {@code move} profile. */
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     @EnabledIfSystemProperty(named = "compat.move", matches = "true")
@@ -170,7 +170,7 @@ class MoveTest {
         }
     }
 
-    /** Everything is there once, and in order. */
+    /** Asserts that the stream contains every event exactly once and in order. */
     private static void assertContains(Client client, String stream, KeyWriter writer, long count) {
         KeyOrder all = new KeyOrder(KEYS);
         client.checkpointedGroup("all", stream);
@@ -202,7 +202,7 @@ class MoveTest {
                 .isTrue();
     }
 
-    /** The first event behind a cut in each segment that has one. */
+    /** Returns the first event after the stream cut in each segment that has one. */
     private static Map<Long, String> firstEvents(Client client, StreamCut cut) {
         Map<Long, String> events = new TreeMap<>();
         var batches = client.batches();

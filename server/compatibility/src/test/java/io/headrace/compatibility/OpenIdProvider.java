@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/** An OpenID provider in this process: it issues access tokens, and publishes the key that they are signed with. */
+/** An in-process OpenID provider that issues access tokens and publishes its public key. */
 final class OpenIdProvider implements AutoCloseable {
     static final String ISSUER = "https://id.test/realms/plant";
     static final String AUDIENCE = "plant";
@@ -80,12 +80,12 @@ final class OpenIdProvider implements AutoCloseable {
         return base64(magnitude);
     }
 
-    /** Where the public key is. */
+    /** Returns the JWKS URL. */
     String address() {
         return "http://127.0.0.1:" + http.getAddress().getPort() + "/keys";
     }
 
-    /** What a good token says about somebody. */
+    /** Returns valid claims for a user. */
     static Map<String, Object> claims(String name, String role, Duration life) {
         Map<String, Object> claims = new LinkedHashMap<>();
         claims.put("iss", ISSUER);
@@ -97,7 +97,7 @@ final class OpenIdProvider implements AutoCloseable {
         return claims;
     }
 
-    /** A token, with the signature of this provider. */
+    /** Returns a token signed by this provider. */
     String sign(Map<String, Object> claims) {
         String text = head("RS256") + "." + body(claims);
         try {
@@ -110,12 +110,12 @@ final class OpenIdProvider implements AutoCloseable {
         }
     }
 
-    /** A token that says that it needs no signature. */
+    /** Returns an unsigned token with algorithm {@code none}. */
     String unsigned(Map<String, Object> claims) {
         return head("none") + "." + body(claims) + ".";
     }
 
-    /** A token that takes the public key for a secret that it was signed with. */
+    /** Returns a token signed with the public key as an HMAC secret (algorithm confusion). */
     String signedWithPublicKey(Map<String, Object> claims) {
         String text = head("HS256") + "." + body(claims);
         try {

@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 
-@DisplayName("Order of events")
+@DisplayName("Event ordering")
 class OrderTest {
     private static final int KEYS = 30;
 
@@ -72,7 +72,9 @@ class OrderTest {
         while (!group.getReaderSegmentDistribution()
                 .getReaderSegmentDistribution()
                 .equals(Map.of("r1", 1, "r2", 1))) {
-            assertThat(System.nanoTime()).as("the segments are shared").isLessThan(deadline);
+            assertThat(System.nanoTime())
+                    .as("waiting for segments to be balanced")
+                    .isLessThan(deadline);
             order.readOnce(first);
             order.readOnce(second);
         }
@@ -145,7 +147,7 @@ class OrderTest {
         }
     }
 
-    /** Takes a checkpoint that all readers pass. */
+    /** Takes a checkpoint and polls all readers to complete it. */
     private static void pass(
             Client client, ReaderGroup group, String name, List<EventStreamReader<String>> readers, List<String> read) {
         CompletableFuture<?> checkpoint = group.initiateCheckpoint(name, client.executor());

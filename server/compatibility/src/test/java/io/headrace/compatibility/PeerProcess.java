@@ -8,11 +8,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Runs {@code Peer.java}, which does one thing with the reactive client and ends. */
+/** Runs {@code Peer.java}, which executes one command with the reactive client and exits. */
 final class PeerProcess {
     private PeerProcess() {}
 
-    /** Runs it with these arguments behind the controller's address; returns the words of each line. */
+    /** Runs a command against the client's server and returns the output lines split into words. */
     static List<String[]> run(Client client, String what, String stream, Object... more) {
         List<String> arguments = new ArrayList<>(List.of(client.uri().toString(), what, client.scope() + "/" + stream));
         Arrays.stream(more).map(String::valueOf).forEach(arguments::add);
@@ -20,7 +20,7 @@ final class PeerProcess {
         try {
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             if (process.waitFor() != 0) {
-                throw new AssertionError("the peer ended with " + process.exitValue() + ": " + output);
+                throw new AssertionError("peer exited with status " + process.exitValue() + ": " + output);
             }
             return output.lines().map(line -> line.split(" ")).toList();
         } catch (IOException e) {

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
 /**
- * The programs of the reactive client in {@code src/test/peer}: processes of their own, whose class path is the packaged
- * server's. All are compiled when the first is started.
+ * Launches the reactive client programs in {@code src/test/peer} as child processes on the packaged server's class
+ * path. Compiles them on first use.
  */
 final class PeerPrograms {
     private static final Path SOURCES = Path.of("src", "test", "peer");
@@ -23,7 +23,7 @@ final class PeerPrograms {
 
     private PeerPrograms() {}
 
-    /** Returns the class path that they run with. */
+    /** Compiles the programs and returns their runtime class path. */
     private static String compile() {
         List<String> libraries = list(Path.of(System.getProperty("compat.home"), "lib"));
         String classPath = CLASSES + File.pathSeparator + String.join(File.pathSeparator, libraries);
@@ -31,7 +31,7 @@ final class PeerPrograms {
         arguments.addAll(list(SOURCES));
         int status = ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new));
         if (status != 0) {
-            throw new IllegalStateException("The programs in " + SOURCES + " do not compile");
+            throw new IllegalStateException("failed to compile the programs in " + SOURCES);
         }
         return classPath;
     }
@@ -44,7 +44,7 @@ final class PeerPrograms {
         }
     }
 
-    /** Starts one of them; what it says on standard error is said here. */
+    /** Starts a program that inherits this process's standard error. */
     static Process start(String program, List<String> arguments) {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

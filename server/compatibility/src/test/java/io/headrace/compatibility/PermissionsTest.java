@@ -223,7 +223,7 @@ class PermissionsTest extends SecuredCases {
         assertThat(admin.readAll(2, "t")).containsExactly("a", "b");
     }
 
-    /** The client sets up a writer of them, too. */
+    /** To read watermarks, the client also sets up a writer on the mark stream. */
     @Case("SEC-28")
     void aReaderKnowsTheWatermarks() {
         Client admin = client(SecuredServer.ADMIN);
@@ -250,7 +250,7 @@ class PermissionsTest extends SecuredCases {
                 .contains(100L);
     }
 
-    /** At once: after its minute and a half of trying, the client would throw something else. */
+    /** Asserts immediate rejection. After 90 seconds of retries, the client would throw a different exception. */
     private static void assertRefusedByStore(ThrowingCallable call) {
         assertThatThrownBy(call).isInstanceOf(InvalidTokenException.class);
     }
@@ -370,7 +370,7 @@ class PermissionsTest extends SecuredCases {
                 Status.Code.PERMISSION_DENIED, () -> client(dotted).streams().checkScopeExists(team + "-b"));
     }
 
-    /** On a server whose tokens outlast the test, so that it is not their end that stops him. */
+    /** Uses tokens that outlive the test, so that the failures come from revocation rather than expiry. */
     @Case({"SEC-40", "SEC-52"})
     void aPermissionThatIsWithdrawnEndsWhatRuns() {
         try (SecuredServer lasting = new SecuredServer("lasting");
@@ -380,7 +380,7 @@ class PermissionsTest extends SecuredCases {
             lasting.put("leaving", "prn::/scope:" + scope + "*,READ_UPDATE");
             leaving.group("g", "t");
             EventStreamReader<String> reader = leaving.reader("r", "g");
-            // By itself the client would go on trying for a minute and a half.
+            // By default the client retries for 90 seconds.
             EventStreamWriter<String> writer = leaving.writer(
                     "t", EventWriterConfig.builder().maxBackoffMillis(500).build());
             writer.writeEvent("k", "a").join();
@@ -389,7 +389,7 @@ class PermissionsTest extends SecuredCases {
 
             admin.write("t", "not for him");
             assertThatThrownBy(() -> Failures.unexpected(next(reader))).isNotInstanceOf(AssertionError.class);
-            // The store looks at its writers once a second.
+            // The segment store rechecks writers once per second.
             long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
             assertThatThrownBy(() -> {
                         while (System.nanoTime() < end) {
@@ -402,12 +402,12 @@ class PermissionsTest extends SecuredCases {
         }
     }
 
-    /** The client gives up a page that is empty, but for the last one. */
+    /** The client stops at an empty page, so only the last page may be empty. */
     @Case("SEC-25")
     void oneOfManyStreamsIsFound() {
         Client admin = client(SecuredServer.ADMIN);
         admin.createScope();
-        // Each has a stream for its watermarks, which is listed, too.
+        // Each stream has a mark stream, which is also listed.
         for (int from = 0; from < 1_250; from += 50) {
             List<CompletableFuture<Boolean>> batch = new ArrayList<>();
             for (int i = from; i < from + 50; i++) {
@@ -421,7 +421,9 @@ class PermissionsTest extends SecuredCases {
         assertThat(client(user).streams().listStreams(scope)).toIterable().containsExactly(Stream.of(scope, "t"));
     }
 
-    /** As clients up to 0.8, and those in Rust and Python: they do not say what they want a token for. */
+    /**
+     * Simulates clients up to 0.8 and the Rust and Python clients, which omit the access operation from token requests.
+     */
     @Case("SEC-43")
     void clientsNeedNotSayWhatTheyWillDo() {
         client(SecuredServer.ADMIN).stream("t", 1);
@@ -448,7 +450,7 @@ class PermissionsTest extends SecuredCases {
         }
     }
 
-    /** It makes tables that belong to no stream, by itself at the store. */
+    /** The schema registry creates tables that belong to no stream, directly on the segment store. */
     @Case("SEC-41")
     void theSchemaRegistryNeedsNoMoreThanItsOwnScope() {
         String user = named("registry");

@@ -14,13 +14,12 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A writer of the published client that can be closed while its stream scales.
+ * Wraps a Pravega writer so that it can be closed while its stream scales.
  *
- * <p>The published one cannot: a thread of its own moves what a replaced segment has not acknowledged to the successors,
- * and {@code close()} waits for that without keeping it from being done. If it closes a successor before that thread comes to
- * write there, the thread gives up and leaves the replaced segment where it is, which {@code close()} then tries to close
- * again and again, without a pause, a line of the log for each time. Here it is closed while that thread has nothing to do
- * and is kept out by its own lock.
+ * <p>The Pravega writer resends a sealed segment's unacknowledged events to the successors on a background thread,
+ * which races with {@code close()}. If {@code close()} closes a successor first, the thread gives up without removing
+ * the sealed segment. {@code close()} then retries that segment in a busy loop, logging each attempt. This wrapper
+ * closes the writer only when the thread is idle, while holding the lock that the thread needs.
  */
 final class PublishedWriter<T> implements EventStreamWriter<T> {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -45,7 +44,8 @@ final class PublishedWriter<T> implements EventStreamWriter<T> {
             field.setAccessible(true);
             return field.get(writer);
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("Not the published client of version 0.13.0?", e);
+            throw new IllegalStateException(
+                    "cannot access writer field " + name + ", expected Pravega client 0.13.0", e);
         }
     }
 
@@ -85,7 +85,7 @@ final class PublishedWriter<T> implements EventStreamWriter<T> {
         while (!closedInPeace()) {
             if (System.nanoTime() > deadline) {
                 throw new IllegalStateException(
-                        "A writer still has events for a segment that was replaced: " + segments);
+                        "writer still has unacknowledged events for a sealed segment: " + segments);
             }
             try {
                 TimeUnit.MILLISECONDS.sleep(10);
@@ -96,7 +96,7 @@ final class PublishedWriter<T> implements EventStreamWriter<T> {
         }
     }
 
-    /** Closes it, unless something has still to be moved to the successors of a segment. */
+    /** Closes the writer unless events still have to be resent to successor segments. */
     private boolean closedInPeace() {
         synchronized (flushing) {
             synchronized (sealing) {

@@ -23,7 +23,7 @@ class QuotaTest {
     private static final int EVENTS = 40;
     private static final int EVENT_BYTES = 100_000;
 
-    /** What {@link #EVENTS} take at a megabyte a second, without what may come at once. */
+    /** Lower bound on the time to transfer {@link #EVENTS} events at 1 MB/s, allowing for the initial burst. */
     private static final long AT_LEAST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static SecuredServer server;
@@ -55,11 +55,11 @@ class QuotaTest {
             List<CompletableFuture<Void>> written =
                     events.stream().map(event -> writer.writeEvent("k", event)).toList();
             written.forEach(CompletableFuture::join);
-            assertThat(System.nanoTime() - begin).as("time to write").isGreaterThan(AT_LEAST_NANOS);
+            assertThat(System.nanoTime() - begin).as("write duration").isGreaterThan(AT_LEAST_NANOS);
 
             begin = System.nanoTime();
             assertThat(slow.readAll(EVENTS, "t")).isEqualTo(events);
-            assertThat(System.nanoTime() - begin).as("time to read").isGreaterThan(AT_LEAST_NANOS);
+            assertThat(System.nanoTime() - begin).as("read duration").isGreaterThan(AT_LEAST_NANOS);
         }
     }
 
@@ -73,12 +73,12 @@ class QuotaTest {
             assertThatThrownBy(() -> second.checkScopeExists("lone").join())
                     .hasStackTraceContaining("the quota of user:lone allows 1 connections at a time");
             assertThat(first.checkScopeExists("lone").join())
-                    .as("the first one goes on")
+                    .as("first connection remains usable")
                     .isTrue();
         }
     }
 
-    /** One more to the controller. By itself the client would go on trying for a minute and a half. */
+    /** Opens another controller connection with few retries. By default the client retries for 90 seconds. */
     private static Controller connection(Client client) {
         return client.own(new ControllerImpl(
                 ControllerImplConfig.builder()

@@ -17,8 +17,8 @@ import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Both list the same parts of segments, and each reads those of the other. */
-@DisplayName("Batch reading of the reactive client beside the published one")
+/** Verifies that both clients list the same segment ranges and can read each other's ranges. */
+@DisplayName("Reactive client interoperability: batch reads")
 class ReactiveBatchTest {
 
     @Test

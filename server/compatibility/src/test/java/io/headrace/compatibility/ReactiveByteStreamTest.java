@@ -9,8 +9,8 @@ import java.io.IOException;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Bytes are where they were written, whichever client did it. */
-@DisplayName("Byte streams of the reactive client beside the published one")
+/** Verifies that both clients agree on byte stream offsets. */
+@DisplayName("Reactive client interoperability: byte streams")
 class ReactiveByteStreamTest {
 
     @Test
@@ -30,7 +30,7 @@ class ReactiveByteStreamTest {
                 .containsExactly("500", "" + large, "0", "" + large);
     }
 
-    /** Not {@code readNBytes}, which asks for no bytes at the end: for those this reader waits. */
+    /** Avoids {@code readNBytes}, whose final zero-length read blocks in the client. */
     private static byte[] read(ByteStreamReader reader, int length) throws IOException {
         byte[] bytes = new byte[length];
         for (int read = 0; read < length; ) {
@@ -39,7 +39,7 @@ class ReactiveByteStreamTest {
         return bytes;
     }
 
-    /** Bytes each of which is its own offset. */
+    /** Returns a byte range in which each byte is the low byte of its offset. */
     private static byte[] bytes(int from, int to) {
         byte[] bytes = new byte[to - from];
         for (int i = 0; i < bytes.length; i++) {

@@ -24,8 +24,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** What one of the two clients leaves is what the other expects. */
-@DisplayName("The reactive client beside the published one")
+/** Verifies that the reactive client and the Pravega client use compatible formats. */
+@DisplayName("Reactive client interoperability: events")
 class ReactiveClientTest {
     private static final int KEYS = 7;
 
@@ -41,7 +41,7 @@ class ReactiveClientTest {
         List<String[]> reactive = PeerProcess.run(client, "read", "a");
         assertOrder(values(reactive), 400);
         assertThat(values(reactive)).containsExactlyInAnyOrderElementsOf(published);
-        // Both have put each key into one segment.
+        // Both clients must route each key to the same segment.
         Map<String, List<String>> segments = reactive.stream()
                 .collect(Collectors.groupingBy(
                         line -> line[0].substring(0, 1),

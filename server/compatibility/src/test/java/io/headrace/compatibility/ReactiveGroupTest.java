@@ -29,8 +29,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Groups that readers of both clients are members of, and revisioned streams that both write. */
-@DisplayName("Reader groups and revisioned streams of the reactive client beside those of the published one")
+/** Tests reader groups and revisioned streams shared by the reactive client and the Pravega client. */
+@DisplayName("Reactive client interoperability: reader groups and revisioned streams")
 class ReactiveGroupTest {
     private static final int KEYS = 50;
     private static final HexFormat HEX = HexFormat.of();
@@ -87,7 +87,7 @@ class ReactiveGroupTest {
         readUntil(reader, read, () -> read.size() + peer.values().size() >= 400);
         assertEach(400, read, peer.values());
         readUntil(reader, read, () -> shareOf(group, "reactive") > 0);
-        // It dies while it reads; others go on behind the last event that it was seen to read.
+        // Kill the reactive reader mid-read. The other reader resumes after its last reported event.
         int before = peer.values().size();
         CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(client, 400, 200));
         readUntil(reader, read, () -> peer.values().size() > before);
@@ -102,7 +102,7 @@ class ReactiveGroupTest {
                 .isNotEmpty();
     }
 
-    /** Programs start consumers by this number. */
+    /** Applications use the lag to decide when to start consumers. */
     @Test
     void theLagIsTheSameWhoeverHasMadeTheGroup(Client client) {
         client.stream("a", 1);
@@ -111,7 +111,7 @@ class ReactiveGroupTest {
         peer.run("create", "reactive");
         client.group("published", "a");
         assertLags(client, peer, 60);
-        // The events are deleted before anybody has read them.
+        // Truncate the events before they are read.
         assertThat(SegmentIds.scale(client, "a", List.of(0L), 0.0, 0.5, 1.0)).isTrue();
         StreamCut successors = SegmentIds.cut(client, "a", Map.of(SegmentIds.id(1, 1), 0L, SegmentIds.id(2, 1), 0L));
         assertThat(client.streams().truncateStream(client.scope(), "a", successors))
@@ -148,7 +148,7 @@ class ReactiveGroupTest {
         peer.run("read", "g", "reactive");
         peer.awaitValues(20);
         assertEach(50, read, peer.values());
-        // It leaves as it ends, and who comes next goes on behind it.
+        // The peer leaves the group on close, and the next reader resumes at its position.
         write(client, 50, 20);
         peer.awaitValues(40);
         peer.close();
@@ -195,7 +195,7 @@ class ReactiveGroupTest {
         assertThat(Long.parseLong(peer.ask("unread", "g")))
                 .isEqualTo(group.getMetrics().unreadBytes())
                 .isPositive();
-        // Each begins anew where the other has taken a checkpoint.
+        // Each client resets the group to a checkpoint taken by the other.
         group.resetReaderGroup(ReaderGroupConfig.builder()
                 .disableAutomaticCheckpoints()
                 .startFromCheckpoint(second)
@@ -222,15 +222,15 @@ class ReactiveGroupTest {
                 return;
             }
         }
-        throw new AssertionError("the reader was not told that its group begins anew");
+        throw new AssertionError("reader was not notified of the group reset");
     }
 
-    /** Reads by the published reader, as an application does all the time, until something is the case. */
+    /** Polls the Pravega reader continuously, as an application would, until the condition holds. */
     private static void readUntil(EventStreamReader<String> reader, List<String> read, BooleanSupplier reached) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
         while (!reached.getAsBoolean()) {
             assertThat(System.nanoTime())
-                    .as("time, when %s events have been read here", read.size())
+                    .as("waiting for the condition, %s events read by the Pravega reader", read.size())
                     .isLessThan(deadline);
             EventRead<String> event = reader.readNextEvent(50);
             if (event.getEvent() != null) {
@@ -245,7 +245,7 @@ class ReactiveGroupTest {
         }
     }
 
-    /** Writes so many of {@link #events}, each behind those of its key; returns when all have been acknowledged. */
+    /** Writes {@code count} {@link #events} in per-key order and waits for all acknowledgements. */
     static void write(EventStreamWriter<String> writer, int first, int count) {
         List<CompletableFuture<Void>> writes = events(first, count).stream()
                 .map(event -> writer.writeEvent(event.substring(0, event.indexOf('/')), event))
@@ -259,7 +259,7 @@ class ReactiveGroupTest {
                 .toList();
     }
 
-    /** Each event was read once, by one reader, and those of a key in their order. */
+    /** Asserts that each event was read exactly once and that each reader saw per-key order. */
     @SafeVarargs
     static void assertEach(int count, List<String>... parts) {
         List<String> all = new ArrayList<>();

@@ -23,8 +23,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Keys are where the other client looks for them, and versions mean the same to both. */
-@DisplayName("Key-value tables of the reactive client beside the published one")
+/** Verifies that both clients agree on key partitioning and entry versions. */
+@DisplayName("Reactive client interoperability: key-value tables")
 class ReactiveTableTest {
 
     @Test
@@ -67,7 +67,7 @@ class ReactiveTableTest {
         assertThat(table.exists(key("k20000")).join()).isFalse();
     }
 
-    /** Forty keys with different primary parts. */
+    /** Returns 40 keys with distinct primary keys. */
     private static List<String> keys(int first) {
         return IntStream.range(first, first + 40).mapToObj(i -> "k" + i + "00").toList();
     }

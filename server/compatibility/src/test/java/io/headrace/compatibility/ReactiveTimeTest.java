@@ -16,13 +16,16 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Events say the times that their writer notes: what comes behind a window is not older, what came before not newer. */
-@DisplayName("Time windows of the reactive client beside the published one")
+/**
+ * Verifies time windows across clients. Each event contains the timestamp noted by its writer. Later events must not be
+ * below a window's lower bound, and earlier events must not be above its upper bound.
+ */
+@DisplayName("Reactive client interoperability: time windows")
 class ReactiveTimeTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
     private static final int EVENTS = 60;
 
-    /** What a reader was told when it had read an event. */
+    /** An event's timestamp and the time window reported after reading it. */
     private record Told(
             long time, @Nullable Long lower, @Nullable Long upper) {}
 
@@ -59,11 +62,11 @@ class ReactiveTimeTest {
             String event = reader.readNextEvent(100).getEvent();
             if (event != null) {
                 TimeWindow window = reader.getCurrentTimeWindow(client.named("a"));
-                // This reader moves its window on when it tells its group where it is, and reads on before that: events
-                // may be later than the upper end.
+                // The Pravega reader advances its window only when it reports its position to the group, so events may
+                // exceed the upper bound.
                 told.add(new Told(Long.parseLong(event), window.getLowerTimeBound(), null));
             }
-            assertThat(System.nanoTime()).as("told: %s", told).isLessThan(deadline);
+            assertThat(System.nanoTime()).as("observed windows: %s", told).isLessThan(deadline);
         }
         writing.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
         assertHold(told);

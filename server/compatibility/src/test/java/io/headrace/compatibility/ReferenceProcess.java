@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The reference server (see {@code reference/pom.xml}), standalone and in memory: it shows that the tests themselves are
- * right. It forgets everything when it ends. It binds the wildcard address: run it in a network namespace of its own.
+ * Runs a standalone in-memory Pravega server (see {@code reference/pom.xml}) to validate the tests themselves. The
+ * server loses all data on exit. It binds the wildcard address, so run it in a separate network namespace.
  */
 final class ReferenceProcess implements Server {
     private static final String LOGBACK = """
@@ -54,7 +54,7 @@ final class ReferenceProcess implements Server {
 
     static ReferenceProcess start(String name, Path lib, Path logs) {
         if (!Files.isDirectory(lib)) {
-            throw new IllegalStateException("No reference server at " + lib
+            throw new IllegalStateException("no reference server at " + lib
                     + ": run 'mvn -f server/compatibility/reference/pom.xml prepare-package' first");
         }
         return new ReferenceProcess(name, lib.toAbsolutePath().normalize(), logs.resolve(name + ".log"));

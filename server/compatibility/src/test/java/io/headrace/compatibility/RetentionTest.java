@@ -38,7 +38,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Needs a server that looks at its streams every second or so. */
+/** Requires a server with a retention period of about one second. */
 @DisplayName("Retention")
 class RetentionTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -46,7 +46,7 @@ class RetentionTest {
 
     @BeforeAll
     static void headraceOnly() {
-        assumeThat(Server.isHeadrace()).as("the period is short").isTrue();
+        assumeThat(Server.isHeadrace()).as("requires a short retention period").isTrue();
     }
 
     @Tag(Server.CLUSTER)
@@ -74,7 +74,7 @@ class RetentionTest {
         assertThat(readTo(client, sized("last", 30))).doesNotContain(sized("0.", 30));
     }
 
-    /** Pravega counts a group only from its first checkpoint on. Here its data is safe from the beginning. */
+    /** Headrace retains a subscriber's data from group creation. Pravega does so only from the first checkpoint. */
     @Test
     void aGroupThatHasNotBegunToReadLosesNothing(Client client) throws Exception {
         stream(client, "a", RetentionPolicy.bySizeBytes(10, 100_000));
@@ -107,7 +107,7 @@ class RetentionTest {
         assertThat(next(client.reader("s", "h"))).isEqualTo(sized("2", 30));
     }
 
-    /** By its policy alone the stream would keep little more than its last event. */
+    /** Without the subscriber, the policy would retain little more than the last event. */
     @Test
     void atTheLastCheckpointOfAReactiveReader(Client client) throws Exception {
         stream(client, "a", RetentionPolicy.bySizeBytes(10));
@@ -116,7 +116,7 @@ class RetentionTest {
         peer.run("read", "g", "r");
         client.write("a", sized("1", 30));
         peer.awaitValues(1);
-        // The reader comes to the second when the server knows of the first.
+        // The reader reaches the second checkpoint only after reporting the first to the server.
         peer.run("checkpoint", "g", "first");
         peer.run("checkpoint", "g", "second");
         for (String event : List.of("2", "3", "4")) {
@@ -214,7 +214,7 @@ class RetentionTest {
         return String.valueOf(failure.getMessage());
     }
 
-    /** Says that a group needs nothing of the first 30 bytes. */
+    /** Releases the first 30 bytes on behalf of a reader group. */
     private static CompletableFuture<Boolean> say(Client client, String group, UUID id, long generation) {
         return client.controller()
                 .updateSubscriberStreamCut(
@@ -254,7 +254,7 @@ class RetentionTest {
         assertThat(readTo(client, sized("last", 30))).doesNotContain(sized("1", 30));
     }
 
-    /** The stream is sampled after each of these steps. A sample is missed if the server does nothing for a while. */
+    /** Retention samples the stream after each step. A sample may be missed if the server stalls. */
     @Case("RET-14")
     void samplesThatOverlapTheCut(Client client) throws Exception {
         stream(client, "a", 2, RetentionPolicy.bySizeBytes(150));
@@ -269,7 +269,7 @@ class RetentionTest {
             }
         }
         assertThat(head(client, "a")).isEqualTo(Map.of(0L, 0L, 1L, 0L));
-        // The samples are 30+0, 30+30, 60+30, 60+60 and 120+120. The third is where 150 bytes are left.
+        // The samples are 30+0, 30+30, 60+30, 60+60 and 120+120. Truncating at the third would retain 150 bytes.
         release(client, group, Map.of(0L, 30L, 1L, 90L));
         Map<Long, Long> head = awaitHead(client, "a", now -> !now.equals(Map.of(0L, 0L, 1L, 0L)));
         assertThat(head).isIn(Map.of(0L, 30L, 1L, 30L), Map.of(0L, 30L, 1L, 0L));
@@ -277,7 +277,7 @@ class RetentionTest {
         assertThat(head(client, "a")).isEqualTo(head);
     }
 
-    /** Writes events of 30 bytes to a segment. */
+    /** Writes 30-byte events to the given segment. */
     private static void write(Client client, EventStreamWriter<String> writer, long segment, int count) {
         StreamSegments segments =
                 client.controller().getCurrentSegments(client.scope(), "a").join();
@@ -343,14 +343,16 @@ class RetentionTest {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         Map<Long, Long> head = head(client, stream);
         while (!condition.test(head)) {
-            assertThat(System.nanoTime()).as("the head is still %s", head).isLessThan(deadline);
+            assertThat(System.nanoTime())
+                    .as("waiting for truncation, head is %s", head)
+                    .isLessThan(deadline);
             TimeUnit.MILLISECONDS.sleep(50);
             head = head(client, stream);
         }
         return head;
     }
 
-    /** What a new group reads up to an event that is not truncated. */
+    /** Reads with a new group up to and including {@code last}, which must not be truncated. */
     private static List<String> readTo(Client client, String last) {
         client.group("all", "a");
         EventStreamReader<String> reader = client.reader("r", "all");
@@ -364,7 +366,7 @@ class RetentionTest {
         return events;
     }
 
-    /** The next event; null if none comes soon, or retention has overtaken the reader. */
+    /** Returns the next event, or null on timeout or if the reader's position was truncated. */
     private static @Nullable String nextOrTruncated(EventStreamReader<String> reader) {
         try {
             return reader.readNextEvent(200).getEvent();
@@ -373,7 +375,7 @@ class RetentionTest {
         }
     }
 
-    /** Writes events of 30 bytes until the head moves; returns their number. */
+    /** Writes 30-byte events until the head advances, and returns the number written. */
     private static int writeUntilTruncated(Client client, String stream) throws InterruptedException {
         Map<Long, Long> before = head(client, stream);
         int written = 0;
@@ -384,7 +386,9 @@ class RetentionTest {
         return written;
     }
 
-    /** Returns when another stream has been truncated twice: then each stream has been looked at. */
+    /**
+     * Waits until a helper stream has been truncated twice, which guarantees a full retention pass over all streams.
+     */
     private static void letRetentionWork(Client client) throws InterruptedException {
         if (!client.streams().checkStreamExists(client.scope(), "clock")) {
             stream(client, "clock", RetentionPolicy.bySizeBytes(1));
@@ -396,7 +400,7 @@ class RetentionTest {
     private static void awaitGone(SegmentMetadataClient segment) throws InterruptedException {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         while (segment.getSegmentInfo().handle((info, error) -> error == null).join()) {
-            assertThat(System.nanoTime()).as("the segment is still there").isLessThan(deadline);
+            assertThat(System.nanoTime()).as("waiting for segment deletion").isLessThan(deadline);
             TimeUnit.MILLISECONDS.sleep(50);
         }
         assertThat(failure(segment.getSegmentInfo())).isInstanceOf(NoSuchSegmentException.class);

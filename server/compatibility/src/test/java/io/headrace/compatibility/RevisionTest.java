@@ -223,7 +223,7 @@ class RevisionTest {
         });
     }
 
-    /** The shared state: names in the order in which they were added. */
+    /** The shared state: a list of names in insertion order. */
     private record Names(String stream, Revision revision, List<String> values) implements Revisioned {
         @Override
         public String getScopedStreamName() {

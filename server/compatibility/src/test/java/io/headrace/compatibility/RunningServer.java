@@ -3,7 +3,7 @@ package io.headrace.compatibility;
 
 import java.net.URI;
 
-/** A server that somebody else runs; tests that end or restart it are left out. */
+/** An externally managed server. Tests that kill or restart the server are skipped. */
 record RunningServer(URI controller) implements Server {
     @Override
     public boolean alive() {
@@ -12,17 +12,17 @@ record RunningServer(URI controller) implements Server {
 
     @Override
     public void kill() {
-        throw new UnsupportedOperationException("Not ours to end: " + controller);
+        throw new UnsupportedOperationException("cannot kill external server " + controller);
     }
 
     @Override
     public void restart() {
-        throw new UnsupportedOperationException("Not ours to restart: " + controller);
+        throw new UnsupportedOperationException("cannot restart external server " + controller);
     }
 
     @Override
     public void close() {
-        // It goes on.
+        // Leave the external server running.
     }
 
     @Override

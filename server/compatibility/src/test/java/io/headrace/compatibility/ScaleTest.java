@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 
-@DisplayName("Scaling by hand")
+@DisplayName("Manual scaling")
 class ScaleTest {
     @Tag(Server.CLUSTER)
     @Case({"SCL-01", "SCL-02"})
@@ -59,7 +59,7 @@ class ScaleTest {
         assertThat(failure(SegmentIds.startScale(client, "a", List.of(0L), 0.0, 0.5, 1.0)))
                 .isInstanceOf(ControllerFailureException.class);
         assertThat(SegmentIds.current(client, "a")).containsExactly(0L, 1L);
-        // The bounds of the third segment as clients compute them: the server's may differ in the last digit.
+        // Compute the third segment's bounds as clients do. The server's bounds may differ in the last digit.
         client.stream("b", 5);
         double width = 1.0 / 5;
         assertThat(SegmentIds.startScale(client, "b", List.of(2L), 2 * width, 2.5 * width, 3 * width)
@@ -68,7 +68,7 @@ class ScaleTest {
     }
 
     @Case("SCL-06")
-    void successors(Client client) {
+    void reportsSuccessorsAfterUnevenScaling(Client client) {
         client.stream("a", 2);
         assertThat(SegmentIds.scale(client, "a", List.of(0L), 0.0, 0.25, 0.5)).isTrue();
         assertThat(SegmentIds.scale(client, "a", List.of(1L, id(2, 1), id(3, 1)), 0.0, 0.6, 1.0))
@@ -216,7 +216,7 @@ class ScaleTest {
                 .join();
     }
 
-    /** The segments after one, each with all segments before it. */
+    /** Returns a segment's successors, each mapped to its predecessors. */
     private static Map<Long, List<Long>> successors(Client client, long segment) {
         Map<Long, List<Long>> successors = new TreeMap<>();
         client.controller()

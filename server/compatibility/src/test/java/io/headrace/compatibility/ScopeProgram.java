@@ -7,8 +7,8 @@ import io.pravega.client.admin.StreamManager;
 import java.net.URI;
 
 /**
- * A program of the published client that creates a scope, with the credentials that it finds in its surroundings. Arguments: the
- * controller, a file with the certificate that it trusts, and the scope.
+ * Creates a scope with the Pravega client, using credentials from system properties or environment variables.
+ * Arguments: the controller URI, the trusted certificate file and the scope name.
  */
 final class ScopeProgram {
     private ScopeProgram() {}
@@ -21,7 +21,7 @@ final class ScopeProgram {
         try (StreamManager streams = StreamManager.create(config)) {
             System.out.println("created " + streams.createScope(args[2]));
         } catch (StatusRuntimeException e) {
-            System.out.println("refused " + e.getStatus().getCode());
+            System.out.println("rejected " + e.getStatus().getCode());
         }
     }
 }

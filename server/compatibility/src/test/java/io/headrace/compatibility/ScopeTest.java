@@ -41,7 +41,7 @@ class ScopeTest {
         assertThat(client.streams().checkScopeExists(client.scope())).isTrue();
     }
 
-    /** The reference does not manage this. */
+    /** The reference server fails this test. */
     @Case("ADM-05")
     void afterARefusedDeletionTheScopeIsUsable(Client client) {
         client.stream("a", 1);
@@ -112,7 +112,7 @@ class ScopeTest {
     }
 
     @Case("ADM-11")
-    @SuppressWarnings("deprecation") // The deprecated call is what is tested.
+    @SuppressWarnings("deprecation") // Tests the deprecated overload.
     void forcedDeletion(Client client) throws DeleteScopeFailedException {
         client.stream("a", 1);
         client.stream("b", 3);

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@DisplayName("Streams: sealing, deletion, a second life")
+@DisplayName("Streams: sealing, deletion and recreation")
 class SealTest {
     @Case("SEA-01")
     void sealingTwice(Client client) {
@@ -186,7 +186,9 @@ class SealTest {
         nothing(again);
     }
 
-    /** With Pravega such a group falls silent: it takes the new stream for the end of the old one. */
+    /**
+     * With Pravega, such a group silently stops reading because it mistakes the new stream for the end of the old one.
+     */
     @Test
     void anOldGroupIsToldToBeginAnew(Client client) {
         assumeThat(Server.isHeadrace()).isTrue();

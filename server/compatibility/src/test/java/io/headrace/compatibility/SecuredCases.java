@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Cases that share a server with access control, one for each class, and have a scope each. */
+/** Base class for tests that share one secured server per class. Each test gets its own scope. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class SecuredCases {
@@ -29,7 +29,7 @@ abstract class SecuredCases {
     @BeforeAll
     void start() {
         assumeThat(Server.isHeadrace()).isTrue();
-        // Tokens live as short as they can, so that every test of some seconds sees new ones.
+        // Use the minimum token TTL so that any test lasting several seconds exercises renewal.
         server = new SecuredServer(getClass().getSimpleName(), "--token-life", "6s", "--watermark-period", "1s");
     }
 
@@ -69,7 +69,7 @@ abstract class SecuredCases {
         return "prn::/scope:" + scope + "/stream:" + stream;
     }
 
-    /** After all others. */
+    /** Runs last to cover the output of all other tests. */
     @Case("SEC-61")
     @Order(Integer.MAX_VALUE)
     void nothingSecretIsSaid() {

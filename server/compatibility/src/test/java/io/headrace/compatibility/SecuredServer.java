@@ -35,9 +35,9 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
-/** A single server that asks who its clients are, with a file of accounts as Pravega has them. */
+/** A standalone server with authentication enabled and a Pravega-format accounts file. */
 final class SecuredServer implements AutoCloseable {
-    /** May do everything. */
+    /** The user with all permissions. */
     static final String ADMIN = "root";
 
     private final Path folder = Directories.temporary("security");
@@ -49,10 +49,10 @@ final class SecuredServer implements AutoCloseable {
     private int changes;
 
     /**
-     * Starts it. It logs as much as it can, so that {@link #assertKeepsSecrets} means something.
+     * Starts the server with debug logging, so that {@link #assertKeepsSecrets} covers as much output as possible.
      *
-     * @param name goes into the name of the log file
-     * @param options beside those of accounts, as on the command line
+     * @param name the base name of the log file
+     * @param options additional command-line options
      */
     SecuredServer(String name, String... options) {
         lines.put(ADMIN, line(ADMIN, ADMIN, "prn::*,READ_UPDATE"));
@@ -66,39 +66,44 @@ final class SecuredServer implements AutoCloseable {
                 .build();
     }
 
-    /** Gives a user, whose name is his password, these permissions and no others; each is {@code resource,LEVEL}. */
+    /**
+     * Creates or replaces a user whose password equals the username. Each permission has the form
+     * {@code resource,LEVEL}.
+     */
     void put(String user, String... permissions) {
         putWithPassword(user, user, permissions);
     }
 
-    /** Returns when the server knows of it. */
+    /** Creates or replaces a user and waits until the server has loaded the change. */
     synchronized void putWithPassword(String user, String password, String... permissions) {
         lines.put(user, line(user, password, String.join(";", permissions)));
-        // Whoever is in the same file is known at the same time.
+        // The file is loaded atomically, so a marker account shows when the change has taken effect.
         String last = "change-" + ++changes;
         lines.put("change", line(last, last, ""));
         write();
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-        // Not by trying to log in: a refusal takes as long as a hash of full strength.
+        // Poll the account list instead of logging in, because each failed login costs a full-strength hash.
         while (!ask("/v1/accounts", ADMIN).body().contains('"' + last + '"')) {
-            assertThat(System.nanoTime()).as("%s is known", user).isLessThan(deadline);
+            assertThat(System.nanoTime())
+                    .as("waiting for account %s to be loaded", user)
+                    .isLessThan(deadline);
         }
     }
 
-    /** Puts text between the lines of users. */
+    /** Adds a raw line to the accounts file. */
     synchronized void putText(String text) {
         lines.put("text-" + ++changes, text);
     }
 
-    /** Replaces all quotas; returns when they count. */
+    /** Replaces all quotas and waits until they take effect. */
     void limit(String quotas) {
         try {
             Files.writeString(folder.resolve("quotas"), quotas);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        // The server looks at all files in one go: when it knows the second user, it has looked at this one since the
-        // first.
+        // The server reloads all files in one pass, so two successive account changes guarantee that it has read the
+        // quota file.
         put("first");
         put("second");
     }
@@ -128,12 +133,15 @@ final class SecuredServer implements AutoCloseable {
         }
     }
 
-    /** What a user sends to log in. */
+    /** Encodes credentials for Basic authentication. */
     private static String basic(String user, String password) {
         return Base64.getEncoder().encodeToString((user + ":" + password).getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The status of an answer over HTTP to a user whose name is his password, or to nobody. */
+    /**
+     * Sends a GET request and returns the status code. Uses the username as the password, or no credentials if
+     * {@code user} is null.
+     */
     int get(String path, @Nullable String user) {
         return ask(path, user).statusCode();
     }
@@ -153,13 +161,10 @@ final class SecuredServer implements AutoCloseable {
         }
     }
 
-    /**
-     * Nothing by which somebody could log in, or read what is encrypted, may stand in the log or in what the server says about
-     * itself.
-     */
+    /** Asserts that no credentials or keys appear in the log or in the diagnostic endpoints. */
     synchronized void assertKeepsSecrets() {
         Set<String> all = new HashSet<>(secrets);
-        // How every token begins, and every private key.
+        // Markers that appear at the start of every JWT and private key.
         all.addAll(List.of("eyJ", "PRIVATE KEY"));
         for (String file : List.of("signing-keys", "key.pem")) {
             all.addAll(longLines(process.data().resolve("security").resolve(file)));
@@ -190,7 +195,7 @@ final class SecuredServer implements AutoCloseable {
                 .isEmpty();
     }
 
-    /** Trusts those that have a certificate by this authority. */
+    /** Returns an SSL context that trusts the given CA certificate. */
     static SSLContext trusting(Path certificate) {
         try (InputStream in = Files.newInputStream(certificate)) {
             KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
@@ -207,7 +212,7 @@ final class SecuredServer implements AutoCloseable {
         }
     }
 
-    /** Credentials of any type, whose text is asked for with each call. */
+    /** Returns credentials of the given type that fetch the token from the supplier on each call. */
     static Credentials credentials(String type, Supplier<String> token) {
         return new Credentials() {
             private static final long serialVersionUID = 1;
@@ -224,12 +229,12 @@ final class SecuredServer implements AutoCloseable {
         };
     }
 
-    /** Settings of a client that nobody has told who he is. */
+    /** Returns a client configuration builder without credentials. */
     ClientConfig.ClientConfigBuilder anonymous() {
         return ClientConfig.builder().controllerURI(process.controller()).trustStore(process.trust());
     }
 
-    /** Settings of a client of a user whose name is his password. */
+    /** Returns the client configuration for a user whose password equals the username. */
     ClientConfig as(String user) {
         return anonymous().credentials(new DefaultCredentials(user, user)).build();
     }

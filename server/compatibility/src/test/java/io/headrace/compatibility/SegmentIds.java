@@ -18,7 +18,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Segment ids are an epoch in the high and a number in the low 32 bits; scaling by hand; cuts by hand. */
+/**
+ * Helpers for segment IDs, manual scaling and stream cuts. A segment ID holds the epoch in the high 32 bits and the
+ * segment number in the low 32 bits.
+ */
 final class SegmentIds {
     private SegmentIds() {}
 
@@ -37,7 +40,7 @@ final class SegmentIds {
         return ids;
     }
 
-    /** Ids of the segments that follow one. */
+    /** Returns the IDs of a segment's successors. */
     static Set<Long> successors(Client client, String stream, long id) {
         Set<Long> ids = new TreeSet<>();
         client.controller()
@@ -49,7 +52,7 @@ final class SegmentIds {
         return ids;
     }
 
-    /** Replaces segments and waits until the new ones are in place. */
+    /** Scales the stream and waits until the new segments are active. */
     static boolean scale(Client client, String stream, List<Long> sealed, double... bounds) {
         try {
             return client.controller()
@@ -64,23 +67,23 @@ final class SegmentIds {
         }
     }
 
-    /** As {@link #scale}, without the second that the client waits before it looks whether the new ones are in place. */
+    /** Like {@link #scale}, but avoids the client's one-second delay before it checks for completion. */
     static void scaleQuickly(Client client, String stream, List<Long> sealed, Set<Long> expected, double... bounds) {
         assertThat(startScale(client, stream, sealed, bounds).join()).isTrue();
         awaitCurrent(client, stream, expected);
     }
 
-    /** Asks for a scaling; completes when it is decided. */
+    /** Sends a scale request. The future completes when the request is accepted or rejected. */
     static CompletableFuture<Boolean> startScale(Client client, String stream, List<Long> sealed, double... bounds) {
         return client.controller().startScale(client.named(stream), sealed, ranges(bounds));
     }
 
-    /** Waits until a scaling that was asked for is complete. */
+    /** Waits until the stream's current segments equal {@code expected}. */
     static void awaitCurrent(Client client, String stream, Set<Long> expected) {
         long deadline = System.nanoTime() + Client.PATIENCE.toNanos();
         while (!current(client, stream).equals(expected)) {
             assertThat(System.nanoTime())
-                    .as("%s, not %s", current(client, stream), expected)
+                    .as("current segments are %s, expected %s", current(client, stream), expected)
                     .isLessThan(deadline);
         }
     }
@@ -93,7 +96,7 @@ final class SegmentIds {
         return ranges;
     }
 
-    /** A cut with an offset for each segment id. */
+    /** Creates a stream cut from offsets keyed by segment ID. */
     static StreamCut cut(Client client, String stream, Map<Long, Long> offsets) {
         Stream named = client.named(stream);
         Map<Segment, Long> positions = new HashMap<>();

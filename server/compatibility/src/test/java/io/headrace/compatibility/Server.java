@@ -7,43 +7,45 @@ import java.nio.file.Path;
 /** A server process under test. It listens on loopback only. */
 interface Server extends AutoCloseable {
 
-    /** How often what happens by the clock happens, so that tests can wait for it. */
+    /** The retention and watermark period, short enough for tests to wait on. */
     String PERIOD = "1s";
 
     /**
-     * Tag of the tests that are also run against a cluster, in a run of their own: of each subject at least one, and those that
-     * need many of its parts. Also what {@code compat.server} is then.
+     * Tags tests that also run against a cluster: at least one per subject, plus those that involve many components.
+     * Also the value of {@code compat.server} in that run.
      */
     String CLUSTER = "cluster";
 
-    /** Where clients connect: {@code tcp://127.0.0.1:port}. The same over restarts. */
+    /** Returns the controller URI, {@code tcp://127.0.0.1:port}, which is stable across restarts. */
     URI controller();
 
     boolean alive();
 
-    /** Ends the process as {@code kill -9} does and returns when it is gone. */
+    /** Sends SIGKILL to the process and waits for it to exit. */
     void kill();
 
-    /** Starts the process again on the same data and the same ports; returns when it is ready. */
+    /** Restarts the process with the same data and ports, and waits until it is ready. */
     void restart();
 
     /** Kills the process and removes its data. */
     @Override
     void close();
 
-    /** Whether what was acknowledged survives {@link #kill}. */
+    /** Returns whether acknowledged data survives {@link #kill}. */
     boolean durable();
 
-    /** Bytes of all files of a durable server, roughly: they may be written ahead. */
+    /**
+     * Returns the disk usage of a durable server in bytes. The value is approximate because files may be preallocated.
+     */
     default long storedBytes() {
-        throw new UnsupportedOperationException("Not on our disk: " + controller());
+        throw new UnsupportedOperationException("disk usage is not available for " + controller());
     }
 
     /**
-     * Starts the server named by the property {@code compat.server}: {@code headrace}, {@code cluster}, {@code reference}, or
-     * the controller address of a server that runs already.
+     * Starts the server selected by the {@code compat.server} property: {@code headrace}, {@code cluster},
+     * {@code reference}, or the controller URI of a running server.
      *
-     * @param name goes into the name of the log file
+     * @param name the base name of the log file
      */
     static Server start(String name) {
         return switch (kind()) {
@@ -55,29 +57,29 @@ interface Server extends AutoCloseable {
     }
 
     /**
-     * Starts a Headrace with settings of its own.
+     * Starts a standalone Headrace server.
      *
-     * @param options as on the command line
+     * @param options command-line options
      */
     static HeadraceProcess startHeadrace(String name, String... options) {
         return HeadraceProcess.start(name, Path.of(property("compat.home")), logs(), options);
     }
 
     /**
-     * Starts a whole cluster of Headrace by one command.
+     * Starts a cluster with {@code headrace cluster start}.
      *
-     * @param options as on the command line
+     * @param options command-line options
      */
     static Server startLocalCluster(String name, String... options) {
         return LocalClusterProcess.start(name, Path.of(property("compat.home")), logs(), options);
     }
 
-    /** Starts the reference server, in memory. */
+    /** Starts the in-memory reference server. */
     static Server startReference(String name) {
         return ReferenceProcess.start(name, Path.of(property("compat.reference")), logs());
     }
 
-    /** The command line of Headrace. */
+    /** Returns the path of the {@code headrace} launcher. */
     static Path launcher() {
         return Path.of(property("compat.home"))
                 .resolve("headrace")
@@ -85,17 +87,17 @@ interface Server extends AutoCloseable {
                 .normalize();
     }
 
-    /** Starts a cluster of Headrace. */
+    /** Starts a cluster whose nodes can be killed individually. */
     static ClusterProcesses startCluster(String name) {
         return ClusterProcesses.start(name, Path.of(property("compat.home")), logs());
     }
 
-    /** Whether the server under test is Headrace, started by these tests. */
+    /** Returns whether the server under test is a Headrace server or cluster started by the tests. */
     static boolean isHeadrace() {
         return kind().equals("headrace") || isCluster();
     }
 
-    /** Whether the server under test is a cluster of Headrace, started by these tests. */
+    /** Returns whether the server under test is a Headrace cluster started by the tests. */
     static boolean isCluster() {
         return kind().equals(CLUSTER);
     }
@@ -111,7 +113,7 @@ interface Server extends AutoCloseable {
     private static String property(String name) {
         String value = System.getProperty(name);
         if (value == null) {
-            throw new IllegalStateException("System property " + name + " is missing");
+            throw new IllegalStateException("system property " + name + " is not set");
         }
         return value;
     }

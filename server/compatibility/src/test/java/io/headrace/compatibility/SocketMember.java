@@ -11,12 +11,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A member of a reader group over a WebSocket of the JDK: has dealt with an event when it says so. */
+/** A reader group member that uses the JDK WebSocket client and acknowledges events explicitly. */
 final class SocketMember implements WebSocket.Listener, AutoCloseable {
     private static final long PATIENCE_SECONDS = 90;
     private static final Pattern FIELD = Pattern.compile("\"(\\w+)\":\"([^\"]*)\"");
 
-    /** An event, and where the member has come with it. */
+    /** An event and the reader position after it. */
     record Read(String value, String position) {}
 
     private final LinkedBlockingQueue<String> answers = new LinkedBlockingQueue<>();
@@ -32,7 +32,7 @@ final class SocketMember implements WebSocket.Listener, AutoCloseable {
                 .join();
     }
 
-    /** Becomes a member, who may be sent more than there is. */
+    /** Joins a reader group with enough permits to receive all events. */
     static SocketMember join(Client client, String group, String reader) {
         SocketMember member = client.own(new SocketMember(client.http()));
         member.send("{\"op\":\"join\",\"id\":\"g\",\"group\":\"%s/%s\",\"reader\":\"%s\",\"permits\":100000}"
@@ -41,7 +41,7 @@ final class SocketMember implements WebSocket.Listener, AutoCloseable {
         return member;
     }
 
-    /** The next event if one has come. */
+    /** Returns the next event, or null if none has arrived. */
     @Nullable
     Read poll() {
         String wrong = answers.poll();
@@ -55,7 +55,7 @@ final class SocketMember implements WebSocket.Listener, AutoCloseable {
         send("{\"op\":\"acknowledge\",\"id\":\"g\",\"position\":\"" + event.position() + "\"}");
     }
 
-    /** Returns when the server has read all that was sent. */
+    /** Waits until the server has read all messages sent so far. */
     void flush(String stream) {
         send("{\"op\":\"producer\",\"id\":\"o\",\"stream\":\"" + stream + "\",\"producer\":\"none\"}");
         expect("producer");
@@ -69,7 +69,7 @@ final class SocketMember implements WebSocket.Listener, AutoCloseable {
         try {
             String answer = answers.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
             if (answer == null || !op.equals(field(answer, "op"))) {
-                throw new AssertionError("not " + op + " but " + answer);
+                throw new AssertionError("expected " + op + ", got " + answer);
             }
         } catch (InterruptedException e) {
             throw new AssertionError(e);
@@ -83,7 +83,7 @@ final class SocketMember implements WebSocket.Listener, AutoCloseable {
                 return matcher.group(2);
             }
         }
-        throw new AssertionError("no " + name + " in " + message);
+        throw new AssertionError("missing field " + name + " in " + message);
     }
 
     @Override
@@ -112,7 +112,7 @@ final class SocketMember implements WebSocket.Listener, AutoCloseable {
         return null;
     }
 
-    /** Loses the connection, without a word to the server. */
+    /** Drops the connection without a close handshake. */
     @Override
     public void close() {
         socket.abort();

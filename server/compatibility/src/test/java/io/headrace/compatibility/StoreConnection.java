@@ -10,9 +10,9 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** A connection of the published client to the store that has a segment, over which anything can be said. */
+/** A Pravega client connection for sending arbitrary wire commands to the segment store that owns a segment. */
 final class StoreConnection implements AutoCloseable {
-    /** In place of an answer when the store has closed the connection. */
+    /** Sentinel reply indicating that the segment store closed the connection. */
     static final Reply CLOSED = new WireCommands.KeepAlive();
 
     private final BlockingQueue<Reply> replies = new LinkedBlockingQueue<>();
@@ -43,12 +43,12 @@ final class StoreConnection implements AutoCloseable {
         }
     }
 
-    /** Sends a request, and returns what the store answers next. */
+    /** Sends a request and returns the next reply. */
     Reply ask(WireCommand request) throws Exception {
         connection.send(request);
         Reply reply = replies.poll(Client.PATIENCE.toSeconds(), TimeUnit.SECONDS);
         if (reply == null) {
-            throw new AssertionError("no answer to " + request);
+            throw new AssertionError("timed out waiting for a reply to " + request);
         }
         return reply;
     }

@@ -51,12 +51,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 
-/** The tokens with which clients come to segment stores. */
-@DisplayName("Tokens for segment stores")
+/** Tests the delegation tokens that clients present to segment stores. */
+@DisplayName("Segment store tokens")
 class StoreTokenTest {
     private static final long REQUEST = 7;
 
-    /** By itself the client tries again for a minute and a half before it gives up. */
+    /** Shortens the backoff. By default the client retries for 90 seconds. */
     private static final EventWriterConfig IMPATIENT =
             EventWriterConfig.builder().maxBackoffMillis(500).build();
 
@@ -110,7 +110,7 @@ class StoreTokenTest {
         return scope + "/" + stream + "/0.#epoch.0";
     }
 
-    /** One of each that changes something. */
+    /** Returns one instance of each mutating command. */
     private static List<WireCommand> changes(String segment, String token) {
         UUID id = new UUID(1, 2);
         String transaction = segment + "#transaction." + "0".repeat(32);
@@ -134,7 +134,7 @@ class StoreTokenTest {
                 new WireCommands.ListStorageChunks(segment, token, REQUEST));
     }
 
-    /** One of each that only asks. */
+    /** Returns one instance of each read-only command. */
     private static List<WireCommand> questions(String segment, String token) {
         WireCommands.TableIteratorArgs all = new WireCommands.TableIteratorArgs(
                 Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER);
@@ -155,7 +155,7 @@ class StoreTokenTest {
         assertThat(reply.getRequestId()).as("%s", command).isEqualTo(REQUEST);
     }
 
-    /** Its connection is still good for this. */
+    /** Asserts that the segment is unchanged and the connection is still usable. */
     private static void assertUntouched(StoreConnection store, String segment, String token) throws Exception {
         assertThat(store.ask(new WireCommands.GetStreamSegmentInfo(REQUEST, segment, token)))
                 .isInstanceOfSatisfying(WireCommands.StreamSegmentInfo.class, info -> {
@@ -239,7 +239,7 @@ class StoreTokenTest {
         }
     }
 
-    /** Appends carry no token: the one of their setup counts. */
+    /** Appends carry no token and are authorized by the token in {@code SetupAppend}. */
     @Case("SEC-51")
     void appendsNeedASetup() throws Exception {
         Client admin = admin();
@@ -261,7 +261,7 @@ class StoreTokenTest {
         }
     }
 
-    /** For three lives of a token, with pauses. The batch is more than the client reads at once. */
+    /** Runs for three token TTLs, with idle periods. The batch is too large for the client to fetch in one read. */
     @Case({"BAT-07", "SEC-07", "SEC-44"})
     void tokensAreRenewedWithoutAnybodySeeingIt() throws Exception {
         Client admin = admin();
@@ -294,10 +294,7 @@ class StoreTokenTest {
         assertThat(batch).isEqualTo(large);
     }
 
-    /**
-     * To a client whose clock is a minute behind, tokens seem to be good for a minute longer than to the store. That is what this
-     * property comes to.
-     */
+    /** The negative refresh threshold simulates a client whose clock is one minute behind the segment store's. */
     @Case("SEC-45")
     void clocksMayDiffer() {
         Client client = admin();
@@ -306,7 +303,7 @@ class StoreTokenTest {
         System.setProperty("pravega.client.auth.token-refresh.threshold", "-60");
         try (EventStreamWriter<String> writer = client.writer("t");
                 EventStreamReader<String> reader = client.reader("r", "g")) {
-            // Longer than a token lives, with what the store allows.
+            // Run for longer than the token TTL plus the segment store's clock skew allowance.
             long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(15);
             for (int i = 0; System.nanoTime() < end; i++) {
                 writer.writeEvent("k", "e" + i).join();
@@ -333,7 +330,7 @@ class StoreTokenTest {
         assertThat(client.readAll(3, "t")).containsExactly("a", "b", "c");
     }
 
-    /** The file is changed as by {@code headrace user renew-key}. */
+    /** Updates the key file in the same way as {@code headrace user renew-key}. */
     @Case("SEC-46")
     void aKeyIsRenewedWhileClientsGoOn() throws Exception {
         Client client = admin();
@@ -368,7 +365,7 @@ class StoreTokenTest {
         return Arrays.equals(signature, Base64.getUrlDecoder().decode(token.substring(dot + 1)));
     }
 
-    /** Events that the server has got, and will never acknowledge: it is killed. */
+    /** Sends events and kills the server before it can acknowledge them. */
     private static List<CompletableFuture<Void>> writeInFlight(
             HeadraceProcess process, EventStreamWriter<String> writer) {
         process.pause();
@@ -377,7 +374,7 @@ class StoreTokenTest {
         return written;
     }
 
-    /** It comes with TLS, so that clients have neither tokens nor encryption. */
+    /** Enabling security also enables TLS, so existing clients lack both tokens and encryption. */
     @Case("SEC-53")
     void accessControlMayBeginUnderLoad() throws Exception {
         try (HeadraceProcess open = Server.startHeadrace("becomes-secured");

@@ -18,7 +18,7 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 
-@DisplayName("Streams: creation and information")
+@DisplayName("Streams: creation and metadata")
 class StreamAdminTest {
     @Case("ADM-12")
     void aStreamIsCreatedOnce(Client client) {

@@ -56,7 +56,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 
-/** Certificates of the operator's own. Each test says which one the server shall have. */
+/** Tests TLS with operator-provided certificates. Each test installs the certificate that it needs. */
 @DisplayName("TLS")
 class TlsTest {
     private static final String HOST = "localhost";
@@ -130,11 +130,11 @@ class TlsTest {
         }
     }
 
-    /** Gives the server a certificate; returns when new connections get it. */
+    /** Installs a server certificate and waits until new connections use it. */
     private static void use(Authority.Identity identity) {
         write(identity);
         for (int port : ports()) {
-            eventually("the certificate of port " + port, () -> isPresented(port, identity));
+            eventually("new certificate on port " + port, () -> isPresented(port, identity));
         }
     }
 
@@ -182,7 +182,7 @@ class TlsTest {
         return kind + "-" + ++number;
     }
 
-    /** A connection to the controller that gives up sooner than the client does by itself, after a minute and a half. */
+    /** Opens a controller connection with few retries. By default the client retries for 90 seconds. */
     private static Controller impatient(Client client, String address) {
         ControllerImplConfig config = ControllerImplConfig.builder()
                 .clientConfig(at(address))
@@ -244,10 +244,10 @@ class TlsTest {
 
         int former = formerStayed();
         replace(keyFile, other.keyPem());
-        eventually("the broken pair is reported", () -> formerStayed() > former);
+        eventually("mismatched key and certificate are logged", () -> formerStayed() > former);
         assertThat(isPresented(controllerPort(), rsa)).isTrue();
 
-        // The controller's name is always checked, that of a store if the client wants it.
+        // Hostname verification is mandatory for the controller and optional for segment stores.
         use(other);
         open.writeEvent("k", "b").join();
         client.write("t", "c");
@@ -268,7 +268,7 @@ class TlsTest {
                 .count();
     }
 
-    /** The client takes a list as a whole for the name that the certificate must have. */
+    /** The client verifies the certificate against the entire address list as if it were one hostname. */
     @Case("SEC-56")
     void controllersNeedOneName() {
         use(rsa);
@@ -283,7 +283,7 @@ class TlsTest {
                 .hasCauseInstanceOf(RetriesExhaustedException.class);
     }
 
-    /** Which clients ask for in plain text, whatever they do next. */
+    /** Clients perform discovery in plaintext even when they use TLS afterwards. */
     @Case({"SEC-18", "SEC-57"})
     void controllersAreFoundBeforeTlsAndWithoutCredentials() throws Exception {
         use(rsa);
@@ -318,7 +318,7 @@ class TlsTest {
         }
     }
 
-    /** Sends an empty message, which all requests can be. */
+    /** Calls the method with an empty message, which is valid for every request type. */
     private static Status.Code call(ManagedChannel channel, MethodDescriptor<?, ?> method) {
         MethodDescriptor.Marshaller<byte[]> bytes = new MethodDescriptor.Marshaller<>() {
             @Override
@@ -377,7 +377,7 @@ class TlsTest {
                     .isInstanceOf(StatusRuntimeException.class)
                     .hasMessageContaining("connect to tls://");
         }
-        // The client would try again for a minute and a half if it could not tell that it makes no sense.
+        // The client would retry for 90 seconds if it considered the error retryable.
         assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(Duration.ofSeconds(60));
         assertThat(server.process().logged()).contains("it came in plain text, and this port is encrypted");
 

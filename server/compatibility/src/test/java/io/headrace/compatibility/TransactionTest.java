@@ -244,17 +244,19 @@ class TransactionTest {
                 .isSubsetOf(ofA);
     }
 
-    /** A day at most, or less if the server says so. */
+    /** A transaction lasts at most one day, or less if configured. */
     @Case("TXN-28")
     void noLeaseForEver() throws Exception {
-        assumeThat(Server.isHeadrace()).as("a day is short").isTrue();
+        assumeThat(Server.isHeadrace())
+                .as("requires a configurable transaction lifetime")
+                .isTrue();
         try (HeadraceProcess server = Server.startHeadrace("transaction-life", "--transaction-life", "15s");
                 Client client = new Client(server)) {
             client.stream("a", 1);
             Transaction<String> transaction = client.transactions("a").beginTxn();
             transaction.writeEvent("k", "never seen");
             transaction.flush();
-            // Its writer goes on pinging; so does this, to see what it is told.
+            // The writer keeps pinging in the background. Ping explicitly as well to observe the error.
             assertThat(awaitPingFailure(client, transaction.getTxnId())).isInstanceOf(PingFailedException.class);
             awaitStatus(client, transaction.getTxnId(), Transaction.Status.ABORTED);
             assertThatThrownBy(transaction::commit).isInstanceOf(TxnFailedException.class);
@@ -282,7 +284,7 @@ class TransactionTest {
         Client.noEvent(reader);
     }
 
-    /** Pings a transaction of stream {@code a} until that fails; returns how. */
+    /** Pings a transaction on stream {@code a} until a ping fails, and returns the cause. */
     private static Throwable awaitPingFailure(Client client, UUID transaction) throws InterruptedException {
         long deadline = System.nanoTime() + Client.PATIENCE.toNanos();
         while (true) {
@@ -294,7 +296,9 @@ class TransactionTest {
                         ? failure.getCause()
                         : failure;
             }
-            assertThat(System.nanoTime()).as("pings are answered %s", ping).isLessThan(deadline);
+            assertThat(System.nanoTime())
+                    .as("waiting for a ping to fail, last result %s", ping)
+                    .isLessThan(deadline);
             TimeUnit.MILLISECONDS.sleep(200);
         }
     }
@@ -325,13 +329,15 @@ class TransactionTest {
         ids.forEach(id -> awaitStatus(client, id, Transaction.Status.ABORTED));
     }
 
-    /** Waits for a state that a transaction of stream {@code a} must come to. */
+    /** Waits until a transaction on stream {@code a} reaches the expected status. */
     private static void awaitStatus(Client client, UUID transaction, Transaction.Status expected) {
         long deadline = System.nanoTime() + Client.PATIENCE.toNanos();
         Transaction.Status status = status(client, transaction);
         while (status != expected) {
-            assertThat(System.nanoTime()).as("%s becomes %s", status, expected).isLessThan(deadline);
-            // Others need the processors.
+            assertThat(System.nanoTime())
+                    .as("status is %s, expected %s", status, expected)
+                    .isLessThan(deadline);
+            // Avoid starving other threads of CPU.
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
             status = status(client, transaction);
         }

@@ -125,14 +125,16 @@ class TruncationTest {
         int truncations = 0;
         while (position < events.length) {
             try {
-                // So long it also waits for an answer to where the head is; without one, it is told of the truncation
+                // This timeout also covers the head offset lookup. If the lookup times out, the truncation is reported
                 // again.
                 String event = reader.readNextEvent(10_000).getEvent();
                 assertThat(event).isEqualTo(events[position]);
                 position++;
             } catch (TruncatedDataException expected) {
                 truncations++;
-                assertThat(position).as("some events were at hand").isBetween(2, 49);
+                assertThat(position)
+                        .as("position after reading buffered events")
+                        .isBetween(2, 49);
                 position = 50;
             }
         }
@@ -222,7 +224,7 @@ class TruncationTest {
         return offsets;
     }
 
-    /** One routing key for each segment. */
+    /** Returns one routing key per segment. */
     private static Map<Segment, String> keys(Client client, int segments) {
         Map<Segment, String> keys = new HashMap<>();
         for (int i = 0; keys.size() < segments; i++) {

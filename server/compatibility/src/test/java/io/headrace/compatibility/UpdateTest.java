@@ -11,7 +11,7 @@ import io.pravega.client.stream.StreamConfiguration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 
-@DisplayName("Streams: change of configuration")
+@DisplayName("Streams: configuration updates")
 class UpdateTest {
     @Tag(Server.CLUSTER)
     @Case({"UPD-01", "UPD-02", "UPD-03", "UPD-04"})

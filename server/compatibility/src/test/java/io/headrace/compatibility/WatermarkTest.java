@@ -82,7 +82,7 @@ class WatermarkTest {
         assertThat(awaitLowerBound(client, reader, 300).getUpperTimeBound()).isNull();
     }
 
-    /** A reader that begins at a mark. */
+    /** Creates a reader that starts at the watermark's stream cut. */
     private static EventStreamReader<String> readerFrom(Client client, Watermark mark) {
         Map<Segment, Long> position = new TreeMap<>();
         mark.getStreamCut()
@@ -96,7 +96,10 @@ class WatermarkTest {
         return client.reader("r", "g");
     }
 
-    /** Lets a reader that has read everything tell its group where it is, until it knows what time that is. */
+    /**
+     * Polls a caught-up reader, so that it reports its position to the group, until its lower time bound reaches
+     * {@code time}.
+     */
     private static TimeWindow awaitLowerBound(Client client, EventStreamReader<String> reader, long time) {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         while (true) {
@@ -105,7 +108,9 @@ class WatermarkTest {
                 assertThat(window.getLowerTimeBound()).isEqualTo(time);
                 return window;
             }
-            assertThat(System.nanoTime()).as("the window is still %s", window).isLessThan(deadline);
+            assertThat(System.nanoTime())
+                    .as("waiting for the lower bound, window is %s", window)
+                    .isLessThan(deadline);
             assertThat(reader.readNextEvent(100).getEvent()).isNull();
         }
     }
@@ -180,7 +185,7 @@ class WatermarkTest {
         release(client, 0);
         assertThat(marks.await(all -> all.size() == 3)).containsExactly("0-0 {0=1}", "1-2 {0=20}", "2-2 {0=20}");
         assertThat(marks.all().get(1).getStreamCut()).isEqualTo(Map.of(new SegmentWithRange(0, 0, 1), 20L));
-        // Who starts at the mark of the mark stream reads from the one before the newest.
+        // The mark stream's revision mark points to the second most recent watermark.
         marks.awaitFromMark("1-2 {0=20}", "2-2 {0=20}");
     }
 
@@ -258,11 +263,13 @@ class WatermarkTest {
         for (Future<Integer> reader : readers) {
             seen += reader.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
         }
-        assertThat(seen).as("windows that readers have seen").isGreaterThan(6);
+        assertThat(seen).as("time windows observed by readers").isGreaterThan(6);
         marks.checkOrder();
     }
 
-    /** Reads until told to stop: neither end of the window goes back. Returns the number of lower ends seen. */
+    /**
+     * Reads until stopped, asserting that neither window bound decreases. Returns the number of distinct lower bounds.
+     */
     private static int readWindows(Client client, EventStreamReader<String> reader, AtomicBoolean stop) {
         long lower = Long.MIN_VALUE;
         long upper = Long.MIN_VALUE;
@@ -299,7 +306,9 @@ class WatermarkTest {
                 .isTrue();
     }
 
-    /** A stream that has a first mark, and gets no others until it is released: a writer is waited for. */
+    /**
+     * Creates a stream with one watermark. An idle writer blocks further watermarks until {@link #release} is called.
+     */
     private static Marks held(Client client) throws InterruptedException {
         stream(client, 1, 600_000);
         Marks marks = new Marks(client);
@@ -313,7 +322,7 @@ class WatermarkTest {
                 .isTrue();
     }
 
-    /** Both writers write an event of the next time, then say that they have. */
+    /** Writes an event with the next timestamp on both writers, then notes that timestamp. */
     private static long writeAndNote(EventStreamWriter<String> first, EventStreamWriter<String> second, long time) {
         long now = time + 1;
         first.writeEvent("k" + now, Long.toString(now)).join();
@@ -331,7 +340,7 @@ class WatermarkTest {
                 .join();
     }
 
-    /** Returns when another stream has got two marks: then each stream has been looked at. */
+    /** Waits for two watermarks on a helper stream, which guarantees a full watermark pass over all streams. */
     private static void letMarksBeMade(Client client) throws InterruptedException {
         Client other = client.other();
         stream(other, 1, 0);
@@ -343,7 +352,10 @@ class WatermarkTest {
         }
     }
 
-    /** Reads events that say their time: none is below the lower bound, which never goes back and is told some time. */
+    /**
+     * Reads timestamped events, asserting that a lower bound is eventually reported, never decreases, and never exceeds
+     * a later event's timestamp.
+     */
     private static void readAboveLowerBounds(Client client, int events) {
         client.group(
                 "g",
@@ -370,7 +382,7 @@ class WatermarkTest {
         }
     }
 
-    /** The mark stream, read as readers do. */
+    /** Reads the mark stream in the same way as event readers. */
     private static final class Marks {
         private final RevisionedStreamClient<Watermark> stream;
 
@@ -397,7 +409,7 @@ class WatermarkTest {
             List<Watermark> marks = all();
             while (!condition.test(marks)) {
                 assertThat(System.nanoTime())
-                        .as("the marks are still %s", texts(marks))
+                        .as("waiting for watermarks, got %s", texts(marks))
                         .isLessThan(deadline);
                 TimeUnit.MILLISECONDS.sleep(50);
                 marks = all();
@@ -409,7 +421,7 @@ class WatermarkTest {
             long deadline = System.nanoTime() + PATIENCE.toNanos();
             while (!texts(fromMark()).equals(List.of(expected))) {
                 assertThat(System.nanoTime())
-                        .as("from the mark there is still %s", texts(fromMark()))
+                        .as("waiting for watermarks after the revision mark, got %s", texts(fromMark()))
                         .isLessThan(deadline);
                 TimeUnit.MILLISECONDS.sleep(50);
             }

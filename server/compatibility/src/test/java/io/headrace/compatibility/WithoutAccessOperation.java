@@ -10,13 +10,13 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.MethodDescriptor;
 
-/** Leaves out of all calls what the caller wants to do with a stream. Clients that are older, or in other languages, do not say it. */
+/** Strips the {@code accessOperation} field from all requests to simulate older and non-Java clients. */
 final class WithoutAccessOperation implements ClientInterceptor {
     @Override
     public <Q, A> ClientCall<Q, A> interceptCall(MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
         return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
             @Override
-            @SuppressWarnings("unchecked") // The same type, with a field less.
+            @SuppressWarnings("unchecked") // Clearing a field preserves the message type.
             public void sendMessage(Q message) {
                 super.sendMessage((Q) without((Message) message));
             }

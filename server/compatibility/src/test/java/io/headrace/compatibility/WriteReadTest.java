@@ -110,7 +110,7 @@ class WriteReadTest {
         assertAcknowledged(writes);
     }
 
-    /** The client lets a flush return when nothing is in flight any more, a moment before it completes the last futures. */
+    /** Waits for the writes, because the client's flush can return just before the last futures complete. */
     private static void assertAcknowledged(List<CompletableFuture<Void>> writes) {
         assertThat(CompletableFuture.allOf(writes.toArray(CompletableFuture[]::new)))
                 .succeedsWithin(Client.PATIENCE);

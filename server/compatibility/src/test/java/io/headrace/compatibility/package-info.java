@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Black-box tests: the published client runs in this process, the server under test in another one, started from its
- * packaged distribution, and programs of the reactive client in a third. Nothing here may see a class of either.
+ * Black-box compatibility tests. The Pravega client runs in the test JVM. The packaged server and the reactive client
+ * programs run in separate processes, and their classes must not be on the test class path.
  */
 @NullMarked
 package io.headrace.compatibility;

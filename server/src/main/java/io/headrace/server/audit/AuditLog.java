@@ -16,14 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Events that are not written yet, each as a line of JSON. Whoever adds one never waits: what there is no room for is counted
- * and forgotten.
+ * Buffers pending audit events as JSON lines. Adding an event never blocks: if the buffer is full, the event is dropped
+ * and counted.
  *
- * <p>Clients log in with each call, and try again what was refused. So there is one event a minute for the same login, and at
- * most two for the same refusal: the first at once, and one at the end of the minute with the number of its repetitions.
+ * <p>Clients authenticate on every call and retry denied requests, so duplicates are suppressed. Identical logins
+ * produce one event per minute. Identical denials produce at most two: one immediately, and one with the repeat count
+ * at the end of the minute.
  */
 public final class AuditLog implements AuditTrail {
-    /** Different events whose repetitions are counted; of others each one is written. */
+    /** Maximum number of distinct events tracked for deduplication. Untracked events are always written. */
     private static final int MOST_REPEATED = 1_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
@@ -31,19 +32,24 @@ public final class AuditLog implements AuditTrail {
     private final String server;
     private final Lines lines = new Lines();
 
-    /** How often there was each login and refusal. */
+    /** Occurrences of each login and denial in the current minute. */
     private final Map<AuditEvent, Integer> ofThisMinute = new ConcurrentHashMap<>();
 
     private final LongAdder dropped = new LongAdder();
 
-    /** @param server by which the events of this one are known among others */
+    /**
+     * Creates an empty log.
+     *
+     * @param server the name that identifies this server in its events
+     */
     public AuditLog(String server) {
         this.server = server;
     }
 
     @Override
     public void add(AuditEvent event) {
-        // What nodes do among each other is not the work of anybody. The gateway notes for whom it asks the controller.
+        // Internal calls are not user activity. The gateway audits its controller calls itself, under the user's
+        // principal.
         if (!event.principal().equals(Principal.NODE) && isNew(event)) {
             put(event, 0);
         }
@@ -89,7 +95,7 @@ public final class AuditLog implements AuditTrail {
         }
     }
 
-    /** Begins another minute, and adds what was repeated in the former. */
+    /** Starts a new deduplication window and emits the repeat counts of the previous one. */
     void endMinute() {
         for (AuditEvent event : List.copyOf(ofThisMinute.keySet())) {
             Integer count = ofThisMinute.remove(event);
@@ -99,28 +105,31 @@ public final class AuditLog implements AuditTrail {
         }
     }
 
-    /** Fetches all events. They count as waiting until {@link #written}. */
+    /** Removes and returns all queued events. They count against the capacity until {@link #written} is called. */
     List<String> fetch() {
         return lines.fetch();
     }
 
-    /** Makes room for others. */
+    /** Releases the capacity held by the given events. */
     void written(List<String> fetched) {
         lines.written(fetched);
     }
 
-    /** Puts the events that are left into the server's log. Their writer needs the ports, so it ends while clients still come in. */
+    /**
+     * Writes the remaining events to the server log. The audit writer depends on the listeners, so it stops while
+     * clients can still connect.
+     */
     public void logUnwritten() {
         endMinute();
-        fetch().forEach(line -> LOG.warn("too late for the audit: {}", line));
+        fetch().forEach(line -> LOG.warn("Audit event not written before shutdown: {}", line));
     }
 
-    /** Counts an event that there was no room for, here or on its way to the stream. */
+    /** Counts an event that was dropped because this queue or the stream's queue was full. */
     void countDropped() {
         dropped.increment();
     }
 
-    /** How many there was no room for, since the start. */
+    /** Returns the number of events dropped since startup. */
     public long dropped() {
         return dropped.sum();
     }

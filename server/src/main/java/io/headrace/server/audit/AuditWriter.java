@@ -28,13 +28,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the events of an {@link AuditLog} to a stream, which it makes if there is none, and to a file if there is to be one.
- * What cannot be written to the stream is tried again, and may then be there twice.
+ * Writes the events of an {@link AuditLog} to a stream, which is created on demand, and optionally to a file. Failed
+ * stream writes are retried, so the stream may contain duplicates.
  *
- * <p>The stream has a thread and a queue of its own, so that the file gets every event while the stream takes none.
+ * <p>The stream has a separate thread and queue, so the file receives every event even while the stream is unavailable.
  */
 public final class AuditWriter implements AutoCloseable {
-    /** In a scope that users see only if they have been granted all. */
+    /** The audit stream. Its scope is visible only to users with access to all resources. */
     public static final StreamName STREAM = new StreamName(Names.SYSTEM_SCOPE, "audit");
 
     private static final Logger LOG = LoggerFactory.getLogger(AuditWriter.class);
@@ -50,28 +50,28 @@ public final class AuditWriter implements AutoCloseable {
     private final Duration life;
     private final Lines forStream = new Lines();
 
-    // Of the thread that takes events from the log, and writes the file.
+    // State of the file thread, which drains the audit log and writes the file.
     private final ScheduledExecutorService fileThread = thread("audit");
     private final Complaint ofFile = new Complaint();
     private long droppedBefore;
     private long minuteBegan = System.nanoTime();
 
-    // Of the thread that writes the stream.
+    // State of the stream thread.
     private final ScheduledExecutorService streamThread = thread("audit-stream");
     private final Complaint ofStream = new Complaint();
     private long shortened = System.nanoTime() - HOUR_NANOS;
 
-    /** Null until the stream is there. */
+    /** Null until the stream has been created. */
     private @Nullable EventWriter<String> stream;
 
-    /** What is being written to the stream. */
+    /** The events currently being written to the stream. */
     private final List<String> fetched = new ArrayList<>();
 
     /**
-     * Begins to write.
+     * Creates and starts a writer.
      *
-     * @param file to which events go as well
-     * @param life how long the stream keeps events, unless there are more than a GiB
+     * @param file an optional file that also receives the events
+     * @param life how long the stream retains events, up to a total of 1 GiB
      */
     public AuditWriter(AuditLog log, HeadraceClient client, Optional<Path> file, Duration life) {
         this.log = log;
@@ -90,7 +90,7 @@ public final class AuditWriter implements AutoCloseable {
         });
     }
 
-    /** Writes what the log has to the file, and hands it on to the stream. */
+    /** Drains the audit log, writes the events to the file, and queues them for the stream. */
     private void take() {
         if (System.nanoTime() - minuteBegan > MINUTE_NANOS) {
             endMinute();
@@ -129,10 +129,9 @@ public final class AuditWriter implements AutoCloseable {
             }
             ofStream.end();
         } catch (RuntimeException e) {
-            // Also when the program ends meanwhile.
+            // Also reached when shutdown interrupts a write.
             stream = null;
-            ofStream.say(
-                    "events of the audit wait, because the stream " + STREAM + " cannot be written: " + e.getMessage());
+            ofStream.say("Failed to write audit events to stream " + STREAM + ", will retry: " + e.getMessage());
         }
     }
 
@@ -149,7 +148,7 @@ public final class AuditWriter implements AutoCloseable {
         present.writeAll(Flowable.fromIterable(List.copyOf(fetched))).blockingAwait();
     }
 
-    /** Deletes what is too old. Policies of streams know a size or a time, not both. */
+    /** Truncates expired events. A retention policy can limit size or age, but not both. */
     private void shorten() {
         client.reader(STREAM, Serializers.utf8())
                 .from(ReadFrom.time(Instant.now().minus(life)))
@@ -158,7 +157,7 @@ public final class AuditWriter implements AutoCloseable {
                 .blockingAwait();
     }
 
-    /** Opens the file each time, so that it can be moved away. */
+    /** Reopens the file for each write to support log rotation. */
     private void writeToFile(Path path, List<String> lines) {
         try {
             if (!Files.exists(path)) {
@@ -167,25 +166,25 @@ public final class AuditWriter implements AutoCloseable {
             Files.write(path, lines, StandardOpenOption.APPEND);
             ofFile.end();
         } catch (IOException e) {
-            ofFile.say("events of the audit are missing in " + path + ": " + e);
+            ofFile.say("Failed to write audit events to " + path + "; the file is incomplete: " + e);
         }
     }
 
     private void sayWhatWasDropped() {
         long dropped = log.dropped();
         if (dropped > droppedBefore) {
-            LOG.warn("{} events of the audit were dropped: there were too many", dropped - droppedBefore);
+            LOG.warn("Dropped {} audit events because the queue was full", dropped - droppedBefore);
             droppedBefore = dropped;
         }
     }
 
-    /** Writes what is there, with the repetitions of the last minute, if that takes no longer than a moment. */
+    /** Flushes pending events and repeat counts, with a short timeout, and stops the writer. */
     @Override
     public void close() {
         close(END_SECONDS);
     }
 
-    /** The same with so many seconds for the file, and as many for the stream. */
+    /** Like {@link #close()}, with a timeout that applies separately to the file and the stream. */
     void close(long seconds) {
         end(fileThread, seconds, () -> {
             endMinute();
@@ -207,7 +206,7 @@ public final class AuditWriter implements AutoCloseable {
         }
     }
 
-    /** Tells of a problem once, however long it lasts. */
+    /** Logs a warning only once while the same problem persists. */
     private static final class Complaint {
         private String said = "";
 

@@ -7,19 +7,19 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** A bounded queue of events that wait to be written, each as a line. For any thread. */
+/** A bounded queue of pending audit events, one line per event. Thread-safe. */
 final class Lines {
     private static final long MOST_BYTES = 4L << 20;
 
     private final ByteBudget budget = new ByteBudget(MOST_BYTES);
     private final Queue<String> lines = new ConcurrentLinkedQueue<>();
 
-    /** False if there is no room for it. */
+    /** Adds a line, or returns false if the queue is full. */
     boolean offer(String line) {
         return budget.tryReserve(line.length()) && lines.add(line);
     }
 
-    /** Fetches all lines. They count as waiting until {@link #written}. */
+    /** Removes and returns all lines. They count against the capacity until {@link #written} is called. */
     List<String> fetch() {
         List<String> all = new ArrayList<>();
         for (String line = lines.poll(); line != null; line = lines.poll()) {
@@ -28,7 +28,7 @@ final class Lines {
         return all;
     }
 
-    /** Makes room for others. */
+    /** Releases the capacity held by the given lines. */
     void written(List<String> fetched) {
         budget.release(fetched.stream().mapToLong(String::length).sum());
     }

@@ -20,26 +20,24 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code headrace audit}. */
+/** Implements {@code headrace audit}. */
 final class AuditCommand {
     private AuditCommand() {}
 
     @Command(
             name = "audit",
             description =
-                    "Prints who has logged in to a server with --security on, who was refused, and who has changed what.")
+                    "Prints the audit log of a server with --security on: logins, denied requests and" + " changes.")
     static void audit(
             @Mixin ServerOptions connection,
             @Option(
                             names = "--since",
                             defaultValue = "24h",
                             paramLabel = "TIME",
-                            description =
-                                    "How far to go back, such as 15min or 7d, or a time such as 2026-12-22T10:00:00Z."
-                                            + " Default: 24h.")
+                            description = "Start of the time range: a duration such as 15min or 7d, or a"
+                                    + " timestamp such as 2026-12-22T10:00:00Z. Default: 24h.")
                     String since,
-            @Option(names = "--follow", description = "Goes on with what happens from now on, until Ctrl-C.")
-                    boolean follow)
+            @Option(names = "--follow", description = "Keeps printing new audit events until Ctrl-C.") boolean follow)
             throws InterruptedException {
         Instant begin = instant(since);
         connection.run(session -> {
@@ -50,12 +48,12 @@ final class AuditCommand {
                 (follow ? part : part.until(end))
                         .events()
                         .map(Event::value)
-                        // The server finds the time of events roughly, and begins before it.
+                        // Seeking by time is approximate and may return earlier events.
                         .filter(line -> !time(line).isBefore(begin))
                         .blockingForEach(line -> print(session, line));
             } catch (NotFoundException e) {
                 throw CommandException.failed(
-                        "this server has noted nothing yet; it does so with --security on, for whoever logs in");
+                        "the audit log is empty; it requires --security on and starts with the first" + " login");
             }
         });
     }
@@ -81,9 +79,9 @@ final class AuditCommand {
         String what =
                 switch (event.getString("event")) {
                     case "login" -> "logged in";
-                    case "login-refused" -> "could not log in: " + event.getString("reason");
+                    case "login-refused" -> "login failed: " + event.getString("reason");
                     case "refused" ->
-                        "may not " + event.getString("operation") + ": needs " + event.getString("needed") + " on "
+                        "denied " + event.getString("operation") + ": requires " + event.getString("needed") + " on "
                                 + event.getString("resource") + ", has " + event.getString("present");
                     case "in-doubt" ->
                         event.getString("operation") + " " + event.getString("resource") + ", outcome unknown";

@@ -25,10 +25,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code headrace bench ...}. */
+/** Implements the {@code headrace bench} commands. */
 @Command(
         name = "bench",
-        description = "Measures from here how fast a server writes, reads and delivers events.",
+        description = "Measures the throughput and latency of a server from this machine.",
         mixinStandardHelpOptions = true,
         addMethodSubcommands = false)
 final class BenchCommands {
@@ -36,17 +36,17 @@ final class BenchCommands {
     private static final long NAP_MILLIS = 20;
     private static final long LOST_SECONDS = 60;
 
-    /** How long somebody who has pressed Ctrl-C waits for a server that does not answer. */
+    /** Timeout for deleting the temporary stream after Ctrl-C. */
     private static final long LAST_SECONDS = 5;
 
     private BenchCommands() {}
 
-    /** A benchmark of one stream. */
+    /** A benchmark that runs against one stream. */
     private interface Measurement {
         void run(StreamName stream) throws InterruptedException;
     }
 
-    @Command(name = "write", description = "Writes events, and measures how long each takes to become durable.")
+    @Command(name = "write", description = "Measures write throughput and the latency until each event is durable.")
     static void write(@Mixin ServerOptions connection, @Mixin BenchOptions options) throws InterruptedException {
         connection.run(session -> onStream(session, options, stream -> {
             Meter meter = meter(session, options.duration());
@@ -59,8 +59,8 @@ final class BenchCommands {
 
     @Command(
             name = "read",
-            description = "Reads a stream from its beginning to its end, as fast as possible. Without --stream it fills"
-                    + " a temporary one first.")
+            description = "Measures read throughput by reading an entire stream. Without --stream, fills a temporary"
+                    + " stream first.")
     static void read(
             @Mixin ServerOptions connection,
             @Mixin BenchOptions options,
@@ -68,7 +68,7 @@ final class BenchCommands {
                             names = "--events",
                             paramLabel = "N",
                             defaultValue = "200000",
-                            description = "How many events to fill the temporary stream with. Default: 200000.")
+                            description = "Number of events to write to the temporary stream. Default: 200000.")
                     int events)
             throws InterruptedException {
         connection.run(session -> onStream(session, options, stream -> {
@@ -97,7 +97,7 @@ final class BenchCommands {
 
     @Command(
             name = "end-to-end",
-            description = "Writes events at a rate, and measures how long each takes until a reader has it.")
+            description = "Writes events at a fixed rate and measures the latency until a reader receives them.")
     static void endToEnd(@Mixin ServerOptions connection, @Mixin BenchOptions options) throws InterruptedException {
         connection.run(session -> onStream(session, options, stream -> {
             EventReader<byte[]> all = session.client().reader(stream, Serializers.bytes());
@@ -109,7 +109,7 @@ final class BenchCommands {
                     .subscribe(
                             event -> meter.count(
                                     event.length, ByteBuffer.wrap(event).getLong()),
-                            cause -> session.console().note("reading ended: " + cause.getMessage()));
+                            cause -> session.console().note("read failed: " + cause.getMessage()));
             EventWriter<byte[]> writer = session.client().writer(stream, Serializers.bytes());
             long written = new BenchLoad(writer, options)
                     .run(options.rate(END_TO_END_RATE), options.duration(), (size, since) -> {}, meter);
@@ -125,7 +125,7 @@ final class BenchCommands {
         while (meter.events() < written) {
             if (System.nanoTime() > deadline) {
                 throw CommandException.failed("only " + meter.events() + " of " + written
-                        + " events were read a minute after they were written; does somebody truncate the stream?");
+                        + " events were read within a minute; check whether the stream is being truncated");
             }
             TimeUnit.MILLISECONDS.sleep(NAP_MILLIS);
             meter.tick();
@@ -138,7 +138,7 @@ final class BenchCommands {
         return new Meter(new Progress(session.console(), time.toSeconds(), looks));
     }
 
-    /** Runs a benchmark on the stream that was named, or on a temporary one. */
+    /** Runs a benchmark on the stream given by {@code --stream}, or on a temporary stream. */
     private static void onStream(Session session, BenchOptions options, Measurement measurement)
             throws InterruptedException {
         if (options.stream != null) {

@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes events at a rate, or as fast as they become durable. At a given rate the latency of an event counts from when it
- * was due, even if it was sent later. So the events that a pause of the server holds up count, too.
+ * Writes events at a fixed rate, or as fast as they are acknowledged. At a fixed rate, latency is measured from the
+ * scheduled send time, so that events delayed by a server pause are accounted for (coordinated omission).
  */
 final class BenchLoad {
     private static final int KEYS = 1_000;
@@ -30,13 +30,13 @@ final class BenchLoad {
     }
 
     /**
-     * Writes until the time is over and everything is durable. An event begins with the time at which it was due, of {@link
-     * System#nanoTime}.
+     * Writes for the given duration, then waits until all events are durable. Each event starts with its scheduled send
+     * time from {@link System#nanoTime}.
      *
-     * @param rate events per second; 0 for as many as go
-     * @param written told of each event when it is durable
-     * @param shown ticked meanwhile
-     * @return how many were written
+     * @param rate events per second, or 0 for unlimited
+     * @param written notified when an event is durable
+     * @param shown ticked regularly to update the progress display
+     * @return the number of events written
      */
     long run(int rate, Duration time, Written written, Meter shown) throws InterruptedException {
         byte[] payload = options.payload();
@@ -62,7 +62,7 @@ final class BenchLoad {
         return count;
     }
 
-    /** Hears of an event that is durable. */
+    /** Callback for acknowledged events. */
     interface Written {
         void durable(int size, long sinceNanos);
     }

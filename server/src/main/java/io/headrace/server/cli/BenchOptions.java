@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of all benchmarks. */
+/** Options shared by all benchmarks. */
 final class BenchOptions {
     private static final long WINDOW_BYTES = 1 << 20;
     private static final int MIN_WINDOW = 16;
@@ -20,34 +20,38 @@ final class BenchOptions {
     @Option(
             names = "--stream",
             paramLabel = "SCOPE/STREAM",
-            description = "An existing stream, which keeps what is written. Without it a temporary one is used.")
+            description = "Existing stream to use; written events remain in it. Default: a temporary stream.")
     @Nullable
     StreamName stream;
 
-    @Option(names = "--segments", paramLabel = "N", description = "Segments of the temporary stream. Default: 4.")
+    @Option(
+            names = "--segments",
+            paramLabel = "N",
+            description = "Number of segments in the temporary stream. Default: 4.")
     int segments = 4;
 
-    @Option(names = "--size", paramLabel = "SIZE", description = "Size of an event. Default: 100.")
+    @Option(names = "--size", paramLabel = "SIZE", description = "Event size. Default: 100 bytes.")
     String size = "100";
 
     @Option(
             names = "--rate",
             paramLabel = "N",
-            description = "Events per second; 0 is as many as possible. Default: 0, and 1000 for end-to-end."
-                    + " bench read ignores it.")
+            description = "Events per second, or 0 for unlimited. Ignored by bench read. Default: 0 (1000 for"
+                    + " end-to-end).")
     @Nullable
     Integer rate;
 
     @Option(
             names = "--seconds",
             paramLabel = "N",
-            description = "How long to write; bench read ignores it. Default: 10.")
+            description = "Write duration in seconds. Ignored by bench read. Default: 10.")
     int seconds = 10;
 
     int eventBytes() {
         long bytes = Units.bytes(size);
         if (bytes < MIN_SIZE || bytes > EventInput.MAX_BYTES) {
-            throw CommandException.badUsage("--size must be " + MIN_SIZE + " to " + EventInput.MAX_BYTES + " bytes");
+            throw CommandException.badUsage(
+                    "--size must be between " + MIN_SIZE + " and " + EventInput.MAX_BYTES + " bytes, got " + bytes);
         }
         return (int) bytes;
     }
@@ -55,24 +59,24 @@ final class BenchOptions {
     int rate(int byDefault) {
         int chosen = rate == null ? byDefault : rate;
         if (chosen < 0) {
-            throw CommandException.badUsage("--rate must not be below 0");
+            throw CommandException.badUsage("--rate must not be negative, got " + chosen);
         }
         return chosen;
     }
 
     Duration duration() {
         if (seconds < 1) {
-            throw CommandException.badUsage("--seconds must be above 0");
+            throw CommandException.badUsage("--seconds must be positive, got " + seconds);
         }
         return Duration.ofSeconds(seconds);
     }
 
-    /** How many events may be under way. */
+    /** Returns the maximum number of in-flight events. */
     int window() {
         return (int) Math.max(MIN_WINDOW, Math.min(MAX_WINDOW, WINDOW_BYTES / eventBytes()));
     }
 
-    /** Random bytes, which cannot be compressed. */
+    /** Returns a random, incompressible payload. */
     byte[] payload() {
         byte[] payload = new byte[eventBytes()];
         new SplittableRandom(1).nextBytes(payload);

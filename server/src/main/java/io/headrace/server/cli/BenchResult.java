@@ -12,7 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** Prints what a benchmark has found out. */
+/** Prints benchmark results. */
 final class BenchResult {
     private static final Map<String, Double> PERCENTILES = new LinkedHashMap<>();
 
@@ -49,11 +49,11 @@ final class BenchResult {
 
     private static void draw(Console console, Meter meter) {
         if (meter.rates().size() > 1) {
-            console.out().println("\nevents/s in each second:");
+            console.out().println("\nevents/s over time:");
             Chart.columns(meter.rates()).forEach(line -> console.out().println("  " + line));
         }
         if (meter.hasLatencies()) {
-            console.out().println("\nmilliseconds:");
+            console.out().println("\nlatency (ms):");
             double most = meter.millis(100);
             PERCENTILES.forEach((name, percentile) -> console.out()
                     .printf(

@@ -28,13 +28,13 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.RunLast;
 import picocli.CommandLine.TypeConversionException;
 
-/** Adds the commands of this package to a command line, and runs them. */
+/** Registers and runs the commands in this package. */
 public final class ClientCommands {
     /**
-     * A command and the class that describes it. The name stands here, too, because reading it from the annotation of each
-     * class takes longer than most commands.
+     * A command and its declaring class. The name is duplicated here because reading it from the annotations of every
+     * class takes longer than running most commands.
      *
-     * @param isNoun whether the methods of the class are below the command; else one of them is the command
+     * @param isNoun true if the methods of the class are subcommands, false if one of them is the command itself
      */
     private record Place(String name, Class<?> in, boolean isNoun) {
         static Place noun(String name, Class<?> in) {
@@ -65,16 +65,17 @@ public final class ClientCommands {
             Place.noun("context", ContextCommands.class),
             Place.noun("user", UserCommands.class));
 
-    /** What the JVM makes of each character that it cannot read. Different keys would become the same. */
+    /** The JVM substitutes this for undecodable characters in arguments, which would make distinct keys equal. */
     private static final char UNREADABLE = '\ufffd';
 
     private ClientCommands() {}
 
     /**
-     * Adds all commands, for help and suggestions with their names only. Completion needs their options and subcommands, too.
+     * Adds all commands. Help and suggestions need only their names; completion also needs their options and
+     * subcommands.
      *
-     * @param root its user object must be the {@link Console}
-     * @param asked first word of the command line
+     * @param root the root command, whose user object must be the {@link Console}
+     * @param asked the first command-line argument
      */
     public static void addTo(CommandSpec root, String asked) {
         for (Place place : ALL) {
@@ -89,10 +90,10 @@ public final class ClientCommands {
     }
 
     /**
-     * Adds nothing but the command that is asked for, if that is one of these and needs no others.
+     * Adds only the requested command, if it belongs to this package and does not depend on other commands.
      *
-     * @param root its user object must be the {@link Console}
-     * @return whether it did
+     * @param root the root command, whose user object must be the {@link Console}
+     * @return whether the command was added
      */
     public static boolean addOnly(CommandSpec root, String... arguments) {
         if (arguments.length == 0 || arguments[0].equals(CompletionCommand.NAME)) {
@@ -106,9 +107,9 @@ public final class ClientCommands {
     }
 
     /**
-     * Describes a command with its options.
+     * Builds the spec of a command, including its options.
      *
-     * @param below the one of its subcommands that is enough; if it has none of that name, it gets all
+     * @param below the only subcommand to include; if the name is unknown, all subcommands are included
      */
     private static CommandSpec describe(Place place, String below) {
         if (!place.isNoun()) {
@@ -141,7 +142,7 @@ public final class ClientCommands {
         return command.getAnnotation(Command.class).name();
     }
 
-    /** Whether a command has to be described with its options, see {@link #addTo}. */
+    /** Returns whether a command's spec must include its options. See {@link #addTo}. */
     public static boolean isWhole(String command, String asked) {
         return asked.equals(command) || asked.equals(CompletionCommand.NAME);
     }
@@ -150,7 +151,7 @@ public final class ClientCommands {
     public static CommandLine prepare(CommandLine commandLine) {
         return commandLine
                 .setCaseInsensitiveEnumValuesAllowed(true)
-                // A key or value may begin with @, and is not the name of a file with more arguments.
+                // Keys and values may start with @, so they must not be treated as argument files.
                 .setExpandAtFiles(false)
                 .registerConverter(StreamName.class, converter(StreamName::of))
                 .registerConverter(TableName.class, converter(TableName::of))
@@ -167,7 +168,7 @@ public final class ClientCommands {
             return UUID.fromString(text);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "\"" + text + "\" is no id of a transaction: use one as headrace transaction begin printed it", e);
+                    "invalid transaction ID \"" + text + "\"; use an ID printed by headrace transaction begin", e);
         }
     }
 
@@ -176,12 +177,15 @@ public final class ClientCommands {
             return Pattern.compile(text);
         } catch (PatternSyntaxException e) {
             throw new IllegalArgumentException(
-                    "\"" + text + "\" is no regular expression: " + e.getDescription() + " at " + e.getIndex(), e);
+                    "\"" + text + "\" is not a valid regular expression: " + e.getDescription() + " at index "
+                            + e.getIndex(),
+                    e);
         }
     }
 
     /**
-     * Not a lambda: then the JVM's archive of classes would have no converter at all, because picocli was compiled for Java 5.
+     * Wraps a parser in an anonymous class. With a lambda, the class data sharing archive would omit all converters,
+     * because picocli is compiled for Java 5.
      */
     private static <T> ITypeConverter<T> converter(Function<String, T> parse) {
         return new ITypeConverter<>() {
@@ -196,21 +200,22 @@ public final class ClientCommands {
         };
     }
 
-    /** Whether one of them has this name. */
+    /** Returns whether a client command with the given name exists. */
     public static boolean has(String name) {
         return ALL.stream().anyMatch(place -> place.name().equals(name));
     }
 
     /**
-     * Runs the one that was asked for.
+     * Runs the parsed command.
      *
      * @return the exit code
-     * @throws CommandException if it fails
+     * @throws CommandException if the command fails
      */
     public static int execute(ParseResult parsed) {
         if (parsed.originalArgs().stream().anyMatch(argument -> argument.indexOf(UNREADABLE) >= 0)) {
-            throw CommandException.badUsage("the locale does not know all characters of the command line:"
-                    + " set LC_ALL to one with UTF-8, such as C.UTF-8");
+            throw CommandException.badUsage(
+                    "the arguments contain characters that the current locale cannot decode; set LC_ALL to a"
+                            + " UTF-8 locale such as C.UTF-8");
         }
         try {
             return new RunLast().execute(parsed);

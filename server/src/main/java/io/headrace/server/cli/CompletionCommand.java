@@ -7,7 +7,7 @@ import picocli.AutoComplete;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code headrace completion}. */
+/** Implements {@code headrace completion}. */
 final class CompletionCommand {
     static final String NAME = "completion";
 
@@ -16,8 +16,8 @@ final class CompletionCommand {
     @Command(
             name = NAME,
             description = {
-                "Prints a script by which bash and zsh complete commands and options.",
-                "Use it with: source <(headrace completion)"
+                "Prints a completion script for bash and zsh.",
+                "To enable completion, run: source <(headrace completion)"
             })
     static void completion(@Mixin CommonOptions common) {
         Console console = common.console();

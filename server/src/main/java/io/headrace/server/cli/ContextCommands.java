@@ -16,10 +16,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code headrace context ...}. */
+/** Implements the {@code headrace context} commands. */
 @Command(
         name = "context",
-        description = "Names servers, and chooses the one that the other commands talk to.",
+        description = "Manages contexts (named server connections) and selects the current one.",
         mixinStandardHelpOptions = true,
         addMethodSubcommands = false)
 final class ContextCommands {
@@ -27,7 +27,7 @@ final class ContextCommands {
 
     private ContextCommands() {}
 
-    @Command(name = "add", description = "Gives a server a name, or changes the addresses under that name.")
+    @Command(name = "add", description = "Adds a context, or updates an existing one.")
     static void add(
             @Mixin CommonOptions common,
             @Parameters(paramLabel = "NAME") String name,
@@ -35,33 +35,38 @@ final class ContextCommands {
                             names = "--controller",
                             required = true,
                             paramLabel = "HOST:PORT,...",
-                            description = "Its controllers, one or more.")
+                            description = "One or more controller addresses.")
                     String controllers,
-            @Option(names = "--http", paramLabel = "HOST:PORT", description = "Its HTTP port, if it is not 10081.")
+            @Option(names = "--http", paramLabel = "HOST:PORT", description = "HTTP address, if the port is not 10081.")
                     @Nullable
                     String http,
-            @Option(names = "--user", defaultValue = "", paramLabel = "NAME", description = "Who you are there.")
+            @Option(
+                            names = "--user",
+                            defaultValue = "",
+                            paramLabel = "NAME",
+                            description = "Username for authentication.")
                     String user,
             @Option(
                             names = "--password-file",
                             defaultValue = "",
                             paramLabel = "FILE",
-                            description = "Has the password in its first line; else you are asked for it each time.")
+                            description = "File whose first line is the password. Default: prompt each time.")
                     String passwordFile,
             @Option(
                             names = "--certificate",
                             defaultValue = "",
                             paramLabel = "FILE",
-                            description = "Your certificate with its private key, in PEM, in place of a password.")
+                            description = "PEM file with a client certificate and private key, used instead of a"
+                                    + " password.")
                     String certificate,
             @Option(
                             names = "--trust",
                             defaultValue = "",
                             paramLabel = "FILE",
-                            description = "Certificate of a tls:// server or of its authority, in PEM.")
+                            description = "PEM file with the certificate of a tls:// server or its CA.")
                     String trust) {
         if (!NAME.matcher(name).matches()) {
-            throw CommandException.badUsage("the name of a context has letters, digits, - and _ only");
+            throw CommandException.badUsage("invalid context name \"" + name + "\"; use only letters, digits, - and _");
         }
         Contexts contexts = Contexts.of(common.console());
         contexts.put(new ServerContext(
@@ -74,24 +79,25 @@ final class ContextCommands {
                 .done(
                         row(contexts.get(name), current),
                         current.equals(name)
-                                ? name + " is " + controllers + ", and is used from now on"
-                                : name + " is " + controllers + "; use it with: headrace context use " + name);
+                                ? "saved " + name + " (" + controllers + ") as the current context"
+                                : "saved context " + name + " (" + controllers
+                                        + "); select it with: headrace context use " + name);
     }
 
-    /** Of whatever folder commands are called from later. */
+    /** Makes a path absolute, because later commands may run in another directory. */
     private static String path(String file) {
         return file.isEmpty() ? "" : Path.of(file).toAbsolutePath().toString();
     }
 
-    @Command(name = "use", description = "Lets the other commands talk to this server from now on.")
+    @Command(name = "use", description = "Sets the current context.")
     static void use(@Mixin CommonOptions common, @Parameters(paramLabel = "NAME") String name) {
         Contexts contexts = Contexts.of(common.console());
         contexts.use(name);
         ServerContext context = contexts.get(name);
-        common.printer().done(row(context, name), "commands talk to " + name + ", " + context.controllers());
+        common.printer().done(row(context, name), "switched to context " + name + " (" + context.controllers() + ")");
     }
 
-    @Command(name = "list", description = "Lists the servers that have a name.")
+    @Command(name = "list", description = "Lists all contexts.")
     static void list(@Mixin CommonOptions common) {
         Contexts contexts = Contexts.of(common.console());
         Optional<String> current = contexts.current();
@@ -100,14 +106,14 @@ final class ContextCommands {
                         contexts.all().values().stream()
                                 .map(context -> row(context, current.orElse("")))
                                 .toList(),
-                        "there are no contexts; commands talk to " + ServerContext.HERE.controllers()
+                        "no contexts defined, so commands connect to " + ServerContext.HERE.controllers()
                                 + "; add one with: headrace context add NAME --controller HOST:PORT");
     }
 
-    @Command(name = "remove", description = "Removes the name of a server.")
+    @Command(name = "remove", description = "Removes a context.")
     static void remove(@Mixin CommonOptions common, @Parameters(paramLabel = "NAME") String name) {
         Contexts.of(common.console()).remove(name);
-        common.printer().done(new OutputRow().with("removed", name), "forgot " + name);
+        common.printer().done(new OutputRow().with("removed", name), "removed context " + name);
     }
 
     private static OutputRow row(ServerContext context, String current) {

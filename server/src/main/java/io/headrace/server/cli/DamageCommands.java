@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code headrace damage ...}. */
+/** Implements the {@code headrace damage} commands. */
 @Command(
         name = "damage",
         description = "Lists corrupt or missing data, and lets readers skip it.",
@@ -25,14 +25,14 @@ final class DamageCommands {
 
     private DamageCommands() {}
 
-    @Command(
-            name = "list",
-            description = "Lists the damaged ranges that readers, the scrubber or headrace verify have found.")
+    @Command(name = "list", description = "Lists the damaged ranges found by readers, the scrubber or headrace verify.")
     static void list(@Mixin ServerOptions connection) throws InterruptedException {
         List<String> failures = new ArrayList<>();
         connection
                 .printer()
-                .list(rows(known(connection.http(), failures)), "no damage is known; headrace verify checks all data");
+                .list(
+                        rows(known(connection.http(), failures)),
+                        "no known damaged ranges; run headrace verify to check all data");
         failIfIncomplete(failures);
     }
 
@@ -47,14 +47,17 @@ final class DamageCommands {
             @Parameters(arity = "0..1", paramLabel = "NAME", description = "SCOPE/STREAM, or a segment as listed.")
                     @Nullable
                     String name,
-            @Option(names = "--from", paramLabel = "OFFSET", description = "Only the range that starts at this offset.")
+            @Option(
+                            names = "--from",
+                            paramLabel = "OFFSET",
+                            description = "Skips only the range that starts at this offset.")
                     @Nullable
                     Long from,
-            @Option(names = "--all", description = "The ranges of all streams.") boolean all,
-            @Option(names = "--dry-run", description = "Only lists the ranges.") boolean dryRun)
+            @Option(names = "--all", description = "Skips the damaged ranges of all streams.") boolean all,
+            @Option(names = "--dry-run", description = "Lists the ranges without skipping them.") boolean dryRun)
             throws InterruptedException {
         if (all == (name != null) || (name != null && !name.contains("/"))) {
-            throw CommandException.badUsage("give either SCOPE/STREAM, a segment, or --all");
+            throw CommandException.badUsage("specify either SCOPE/STREAM, a segment, or --all");
         }
         HttpQueries http = connection.http();
         List<String> failures = new ArrayList<>();
@@ -76,11 +79,14 @@ final class DamageCommands {
                 range.put("skipped", true);
             }
         }
-        connection.printer().list(rows(ranges), "no damage is known; headrace verify checks all data");
+        connection.printer().list(rows(ranges), "no known damaged ranges; run headrace verify to check all data");
         failIfIncomplete(failures);
     }
 
-    /** The ranges of all partitions that respond. Adds a message for each of the others. */
+    /**
+     * Returns the damaged ranges of all partitions that respond. Adds a message to {@code failures} for every other
+     * partition.
+     */
     private static List<JsonObject> known(HttpQueries http, List<String> failures) throws InterruptedException {
         List<JsonObject> ranges = new ArrayList<>();
         for (Object partition : http.call(ROUTES, null).getJsonArray("segments")) {

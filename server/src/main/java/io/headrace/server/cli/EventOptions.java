@@ -10,22 +10,23 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options of commands that write events: what becomes one, and how to find its routing key. */
+/** Options that control how input is split into events and how routing keys are extracted. */
 final class EventOptions {
-    /** What is said about lines in the help of these commands. */
+    /** Shared help text about line handling. */
     static final String LINES =
-            "What ends a line, \\n or \\r\\n, is not part of the event, nor is a byte order mark at the"
-                    + " beginning of a file. A blank line is an empty event; where events need keys, it is skipped.";
+            "Line terminators (\\n or \\r\\n) and a byte order mark at the start of a file are removed."
+                    + " A blank line becomes an empty event, or is skipped if a routing key option is set.";
 
     @Mixin
     RoutingKeys keys = new RoutingKeys();
 
     @Option(
             names = "--whole-files",
-            description = "Each file becomes one event, with all its bytes, in place of each line. At most 8 MiB.")
+            description =
+                    "Writes each file unmodified as a single event (at most 8 MiB) instead of one event per" + " line.")
     boolean wholeFiles;
 
-    /** The events in these files, or in standard input if there are none. */
+    /** Returns the events in the given files, or in standard input if no files are given. */
     EventInput read(@Nullable List<Path> files, Console console) {
         return new EventInput(files == null ? List.of() : files, console.in(), keys, wholeFiles);
     }

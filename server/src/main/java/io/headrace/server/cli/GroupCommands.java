@@ -20,7 +20,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code headrace reader-group ...}. */
+/** Implements the {@code headrace reader-group} commands. */
 @Command(
         name = "reader-group",
         description = "Creates, shows, resets and deletes reader groups.",
@@ -32,9 +32,9 @@ final class GroupCommands {
     @Command(
             name = "create",
             description = {
-                "Creates a reader group, which begins with the oldest events.",
-                "The retention of its streams keeps what the group has not read, up to their --retention-max. That also"
-                        + " holds for a group that nobody reads any more: delete it then."
+                "Creates a reader group that starts at the oldest events.",
+                "Streams retain the events that the group has not read, up to their --retention-max."
+                        + " This also applies to inactive groups, so delete groups that are no longer used."
             })
     static void create(
             @Mixin ServerOptions connection,
@@ -54,16 +54,14 @@ final class GroupCommands {
                 session.printer()
                         .done(
                                 new OutputRow().with("group", group).with("created", made),
-                                made
-                                        ? "created the reader group " + group
-                                        : "the reader group " + group + " is there already");
+                                made ? "created reader group " + group : "reader group " + group + " already exists");
             } catch (ConflictException e) {
                 throw CommandException.failed(e.getMessage() + "; see headrace reader-group describe " + group);
             }
         });
     }
 
-    @Command(name = "list", description = "Lists the reader groups of a scope.")
+    @Command(name = "list", description = "Lists the reader groups in a scope.")
     static void list(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE") String scope)
             throws InterruptedException {
         connection.run(Subject.scope(scope), session -> session.printer()
@@ -73,14 +71,14 @@ final class GroupCommands {
                                 .list()
                                 .map(name -> new OutputRow().with("group", scope + "/" + name))
                                 .blockingIterable(),
-                        "there are no reader groups in " + scope));
+                        "no reader groups in scope " + scope));
     }
 
     @Command(
             name = "describe",
             description = {
-                "Shows a reader group: its readers, the lag of each segment, what was deleted before it was read, and which"
-                        + " readers hold up a checkpoint.",
+                "Shows a reader group's readers, lag per segment, unread data that was deleted, and"
+                        + " readers that block a checkpoint.",
                 "Readers report their positions every few seconds."
             })
     static void describe(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE/GROUP") GroupName group)
@@ -92,8 +90,8 @@ final class GroupCommands {
     @Command(
             name = "reset",
             description = {
-                "Moves a reader group to another place in its streams; its readers end and have to join again.",
-                "Streams that were deleted are dropped from the group."
+                "Resets the position of a reader group. Its readers stop and must rejoin.",
+                "Deleted streams are removed from the group."
             })
     static void reset(
             @Mixin ServerOptions connection,
@@ -101,12 +99,14 @@ final class GroupCommands {
             @Option(
                             names = "--to",
                             required = true,
-                            paramLabel = "PLACE",
-                            description =
-                                    "earliest, latest, time:INSTANT, cut:CUT of one of its streams, or current to stay"
-                                            + " where it is.")
+                            paramLabel = "POSITION",
+                            description = "New position: earliest, latest, time:INSTANT, cut:CUT (for one of"
+                                    + " the group's streams), or current to keep the position.")
                     String place,
-            @Option(names = "--dry-run", description = "Only shows what would be read again or skipped.")
+            @Option(
+                            names = "--dry-run",
+                            description =
+                                    "Shows how much data would be reread or skipped, without resetting the group.")
                     boolean dryRun)
             throws InterruptedException {
         connection.run(Subject.group(group), session -> {
@@ -115,15 +115,15 @@ final class GroupCommands {
             session.printer()
                     .list(reset.changes().stream().map(GroupCommands::row).toList(), "");
             if (dryRun) {
-                session.console().note("nothing was changed; without --dry-run it is done");
+                session.console().note("nothing was changed; omit --dry-run to reset the group");
             } else {
                 if (reset.changes().stream().allMatch(change -> change.cut().isEmpty())) {
                     throw CommandException.failed(
-                            "all streams of the group were deleted, so there is nothing left to read: "
-                                    + "headrace reader-group delete " + group);
+                            "all streams of the group were deleted; delete the group with: headrace"
+                                    + " reader-group delete " + group);
                 }
                 reset.carryOut().blockingAwait();
-                session.console().note("the reader group " + group + " begins anew at " + place);
+                session.console().note("reset reader group " + group + " to " + place);
             }
         });
     }
@@ -143,9 +143,9 @@ final class GroupCommands {
                     .skipDamage()
                     .blockingGet();
             if (moved.isEmpty()) {
-                throw CommandException.failed(
-                        "the reader group " + group + " has no unassigned segment at a skipped range;"
-                                + " let its readers read until they fail, then close them");
+                throw CommandException.failed("reader group " + group
+                        + " has no unassigned segment at a skipped range; run its readers until they"
+                        + " fail, then close them");
             }
             session.printer()
                     .list(
@@ -164,14 +164,14 @@ final class GroupCommands {
                 .with("stream", change.stream())
                 .withBytes("unreadBytes", change.unreadBytes())
                 .withBytes("unreadBytesThen", change.unreadBytesThen())
-                .with("means", more, change.cut().isEmpty() ? "was deleted: is dropped" : meaning(more));
+                .with("means", more, change.cut().isEmpty() ? "drops the deleted stream" : meaning(more));
     }
 
     private static String meaning(long more) {
         if (more == 0) {
-            return "nothing changes";
+            return "no change";
         }
-        return more > 0 ? "reads " + Units.bytes(more) + " again" : "skips " + Units.bytes(-more);
+        return more > 0 ? "rereads " + Units.bytes(more) : "skips " + Units.bytes(-more);
     }
 
     @Command(name = "delete", description = "Deletes a reader group, even if it has readers.")
@@ -186,9 +186,7 @@ final class GroupCommands {
                 throw Advice.absent("reader group", session.client(), subject);
             }
             session.printer()
-                    .done(
-                            new OutputRow().with("group", group).with("deleted", true),
-                            "deleted the reader group " + group);
+                    .done(new OutputRow().with("group", group).with("deleted", true), "deleted reader group " + group);
         });
     }
 }

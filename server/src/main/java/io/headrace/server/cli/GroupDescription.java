@@ -23,7 +23,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the state of a reader group: its lag, and which readers hold up its checkpoints. */
+/** Collects the state of a reader group, including its lag and the readers that block its checkpoints. */
 final class GroupDescription {
     private static final double MILLIS = 1000;
 
@@ -31,7 +31,7 @@ final class GroupDescription {
     private final GroupName name;
     private final ReaderGroup group;
 
-    /** Reader by segment. */
+    /** Maps each segment name to its assigned reader. */
     private final Map<String, String> readers = new HashMap<>();
 
     private long bytes;
@@ -70,7 +70,7 @@ final class GroupDescription {
                 .withBytes("unreadBytes", bytes)
                 .with("unreadEvents", events, (exact ? "" : "about ") + Units.count(events))
                 .forPrograms("unreadEventsAreExact", exact)
-                .with("secondsBehind", seconds, bytes == 0 ? "everything is read" : text(seconds))
+                .with("secondsBehind", seconds, bytes == 0 ? "caught up" : text(seconds))
                 .with("segments", segments)
                 .with("missing", missing)
                 .with("pendingCheckpoints", pending());
@@ -94,13 +94,13 @@ final class GroupDescription {
                         "deleted",
                         deleted,
                         switch (deleted) {
-                            case STREAM -> "the stream; reader-group reset drops it";
-                            case FORMER_STREAM -> "the stream, and it was created again: all of it is unread";
-                            default -> "events that the group had not read";
+                            case STREAM -> "entire stream; use reader-group reset to drop it";
+                            case FORMER_STREAM -> "entire stream, since recreated; all new events are unread";
+                            default -> "unread events";
                         });
     }
 
-    /** How old the oldest unread event is; null if that is not known. */
+    /** Returns the age of the oldest unread event in seconds, or null if unknown. */
     private static @Nullable Double secondsBehind(Collection<StreamLag> lags) {
         if (lags.stream().allMatch(lag -> lag.bytes() == 0)) {
             return 0.0;
@@ -114,7 +114,7 @@ final class GroupDescription {
     }
 
     private static String text(@Nullable Double seconds) {
-        return seconds == null ? "not known" : Units.seconds(seconds);
+        return seconds == null ? "unknown" : Units.seconds(seconds);
     }
 
     private List<OutputRow> pending() {

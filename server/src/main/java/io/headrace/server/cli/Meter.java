@@ -9,7 +9,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
-/** Counts what a benchmark does, second by second, and how long it takes. May be told by any thread, and is looked at by one. */
+/**
+ * Records the per-second throughput and the latency of a benchmark. Any thread may record events, but only one thread
+ * may read the results.
+ */
 final class Meter {
     private static final int DIGITS = 3;
     private static final double NANOS = 1e9;
@@ -31,19 +34,19 @@ final class Meter {
         this.lastTick = began;
     }
 
-    /** An event is done. */
+    /** Records a completed event. */
     void count(int size) {
         events.incrementAndGet();
         bytes.addAndGet(size);
     }
 
-    /** An event is done; its latency counts from {@code sinceNanos}. */
+    /** Records a completed event and its latency since {@code sinceNanos}. */
     void count(int size, long sinceNanos) {
         micros.recordValue(Math.max(0, TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - sinceNanos)));
         count(size);
     }
 
-    /** Shows the progress once a second; to be called more often than that. */
+    /** Updates the progress display once per second. Must be called several times per second. */
     void tick() {
         long now = System.nanoTime();
         if (now - lastTick >= NANOS) {
@@ -62,7 +65,7 @@ final class Meter {
         progress.show((now - began) / NANOS, rate, byteRate, millis(99));
     }
 
-    /** Ends the measurement. */
+    /** Stops the measurement. */
     void end() {
         ended = System.nanoTime();
         if (rates.isEmpty() && events.get() > 0) {
@@ -83,7 +86,7 @@ final class Meter {
         return bytes.get();
     }
 
-    /** Events per second, for each whole second. */
+    /** Returns the event rate for each full second. */
     List<Double> rates() {
         return rates;
     }
@@ -92,7 +95,7 @@ final class Meter {
         return micros.getTotalCount() > 0;
     }
 
-    /** In milliseconds; 100 gives the longest. */
+    /** Returns a latency percentile in milliseconds. Pass 100 for the maximum. */
     double millis(double percentile) {
         return micros.getValueAtPercentile(percentile) / 1000.0;
     }

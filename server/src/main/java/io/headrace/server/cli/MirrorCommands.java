@@ -22,10 +22,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code headrace mirror ...}. */
+/** Implements the {@code headrace mirror} commands. */
 @Command(
         name = "mirror",
-        description = "Copies scopes of another server, of Pravega too, and follows them until they are released here.",
+        description = "Continuously copies scopes from a Headrace or Pravega server until they are released on the"
+                + " target.",
         addMethodSubcommands = false)
 final class MirrorCommands implements Callable<Integer> {
     private static final long SAYS_SECONDS = 5;
@@ -35,7 +36,7 @@ final class MirrorCommands implements Callable<Integer> {
 
     private MirrorCommands() {}
 
-    /** Follows until it is stopped. With an archive it is done when everything was copied once. */
+    /** Mirrors continuously until stopped. If the source or target is an archive, returns after one complete copy. */
     @Override
     public Integer call() throws InterruptedException {
         places.run(ends -> {
@@ -57,21 +58,21 @@ final class MirrorCommands implements Callable<Integer> {
                 .with("follows", !places.isWithArchive())
                 .withBytes("copied", run.copied())
                 .with("seconds", seconds);
-        String sentence = "the target has all of " + what;
-        places.printer().done(facts, places.isWithArchive() ? sentence : sentence + ", and follows");
+        String sentence = "target is in sync for " + what;
+        places.printer().done(facts, places.isWithArchive() ? sentence : sentence + "; following the source");
         while (!places.isWithArchive()) {
             unused = run.next();
         }
     }
 
-    @Command(name = "status", description = "Shows how much of each stream is missing at the target.")
+    @Command(name = "status", description = "Shows how far the target lags behind the source for each stream.")
     static void status(
             @Mixin MirrorPlaces places,
             @Option(
                             names = "--measure",
                             paramLabel = "TIME",
                             defaultValue = "1s",
-                            description = "For how long to look how fast it arrives. Default: 1s.")
+                            description = "Sampling period for the copy rate. Default: 1s.")
                     Duration measure)
             throws InterruptedException {
         places.run(ends -> {
@@ -88,7 +89,7 @@ final class MirrorCommands implements Callable<Integer> {
         });
     }
 
-    /** Streams of users, in the order of their names. */
+    /** Returns the backlogs of all user streams, sorted by stream name. */
     private static Future<List<Backlog>> backlogs(Ends ends, List<String> scopes) {
         List<Backlog> found = new ArrayList<>();
         return InParts.each(scopes, scope -> ends.source()
@@ -113,15 +114,15 @@ final class MirrorCommands implements Callable<Integer> {
         return new OutputRow()
                 .with("stream", backlog.stream())
                 .withBytes("missingBytes", missing)
-                .with("behind", seconds, seconds == null ? "nothing arrives" : Units.seconds(seconds));
+                .with("behind", seconds, seconds == null ? "no progress" : Units.seconds(seconds));
     }
 
     @Command(
             name = "release",
             description = {
-                "Lets the target take writers, when those of the source have stopped and everything has been copied.",
-                "Stop the mirror before: this command follows by itself. Until it says that the target is released, it can be"
-                        + " given up."
+                "Opens the target for writes once the source's writers have stopped and all data is" + " copied.",
+                "Stop the running mirror first; this command copies the remaining data. It can be"
+                        + " cancelled until it reports that the target is released."
             })
     static void release(
             @Mixin MirrorPlaces places,
@@ -129,17 +130,16 @@ final class MirrorCommands implements Callable<Integer> {
                             names = "--quiet",
                             paramLabel = "TIME",
                             defaultValue = "2s",
-                            description = "For how long nothing may have been written at the source. Default: 2s.")
+                            description = "Required period without writes to the source. Default: 2s.")
                     Duration quiet,
             @Option(
                             names = "--seal",
-                            description =
-                                    "Seals the streams of the source instead of waiting. That cannot be undone there.")
+                            description = "Seals the source streams instead of waiting. This cannot be" + " undone.")
                     boolean seal,
             @Option(
                             names = "--source-lost",
-                            description =
-                                    "Releases what was copied, and does not ask the source: if that will not come back, or a release was interrupted.")
+                            description = "Releases the copied data without contacting the source. Use this"
+                                    + " if the source is permanently lost or a release was interrupted.")
                     boolean sourceLost)
             throws InterruptedException {
         places.run(ends -> {
@@ -147,8 +147,8 @@ final class MirrorCommands implements Callable<Integer> {
                 int streams = ends.await(() -> Mirror.releaseAsIs(ends.target(), places.scopes))
                         .size();
                 if (streams == 0) {
-                    throw new ConflictException("the target has no streams of this mirror in "
-                            + String.join(", ", places.scopes) + ": were they released before?");
+                    throw new ConflictException("the target has no streams from this mirror in "
+                            + String.join(", ", places.scopes) + "; they may already have been released");
                 }
             } else {
                 try (MirrorRun run = new MirrorRun(places.console(), ends, places.scopes, seal, true)) {
@@ -166,11 +166,11 @@ final class MirrorCommands implements Callable<Integer> {
                             new OutputRow()
                                     .with("scopes", String.join(",", places.scopes))
                                     .with("released", true),
-                            places.to + " takes writers of " + String.join(", ", places.scopes) + " now");
+                            places.to + " now accepts writes to " + String.join(", ", places.scopes));
         });
     }
 
-    /** Everything is copied once before, so that writers wait for as short a time as possible. */
+    /** Seals the source and waits for the final copy. Completes one pass before sealing to minimize writer downtime. */
     private static void awaitSealed(MirrorRun run) throws InterruptedException {
         Progress progress = run.next();
         run.sealSource();
@@ -185,8 +185,8 @@ final class MirrorCommands implements Callable<Integer> {
         while (progress.quietFor().compareTo(quiet) < 0) {
             if (!progress.changed().isEmpty() && System.nanoTime() - said > TimeUnit.SECONDS.toNanos(SAYS_SECONDS)) {
                 said = System.nanoTime();
-                console.note("waits until nobody writes to the source any more: "
-                        + String.join(", ", progress.changed()) + " (_RG: readers of a group)");
+                console.note("waiting for writes to the source to stop: " + String.join(", ", progress.changed())
+                        + " (_RG streams are written by reader groups)");
             }
             progress = run.next();
         }

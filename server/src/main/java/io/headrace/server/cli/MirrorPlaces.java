@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** From where to where a mirror copies, and what. */
+/** Options that select the source, target and scopes of a mirror. */
 final class MirrorPlaces extends CommonOptions {
     private static final Pattern ARCHIVE = Pattern.compile("(?!tcp:|tls:)[a-z][a-z0-9]*:/.*");
 
-    /** What a command does with both ends. */
+    /** An action that uses the open source and target. */
     interface Work {
         void run(Ends ends) throws InterruptedException;
     }
@@ -33,48 +33,44 @@ final class MirrorPlaces extends CommonOptions {
     @Option(
             names = "--from",
             defaultValue = "",
-            paramLabel = "PLACE",
-            description =
-                    "The source: HOST:PORT,... of controllers, a context (see headrace context), which also says as"
-                            + " whom, or the address of an archive, such as file:///backup or s3://bucket/backup.")
+            paramLabel = "LOCATION",
+            description = "Source: controller addresses (HOST:PORT,...), a context with its credentials (see"
+                    + " headrace context), or an archive URI such as file:///backup or" + " s3://bucket/backup.")
     String from = "";
 
     @Option(
             names = "--to",
             defaultValue = "",
-            paramLabel = "PLACE",
-            description = "The target, in the same way. It must be a server of Headrace, or an archive.")
+            paramLabel = "LOCATION",
+            description = "Target, in the same format as --from. Must be a Headrace server or an archive.")
     String to = "";
 
     @Option(
             names = "--id",
             paramLabel = "UUID",
-            description = "Goes on as this mirror, if the source has another address than before.")
+            description = "ID of the mirror to resume if the source address has changed.")
     @Nullable
     UUID id;
 
-    @Option(
-            names = "--timeout",
-            paramLabel = "TIME",
-            description = "How long a server may take to answer. Default: 30s.")
+    @Option(names = "--timeout", paramLabel = "TIME", description = "Request timeout. Default: 30s.")
     Duration timeout = Duration.ofSeconds(30);
 
-    @Parameters(paramLabel = "SCOPE", arity = "0..*", description = "What to copy, with everything in it.")
+    @Parameters(paramLabel = "SCOPE", arity = "0..*", description = "Scopes to copy, including all their contents.")
     List<String> scopes = List.of();
 
-    /** Whether one end is an archive. */
+    /** Returns whether the source or target is an archive. */
     boolean isWithArchive() {
         return ARCHIVE.matcher(from).matches() || ARCHIVE.matcher(to).matches();
     }
 
-    /** Opens both ends, works, and closes them. */
+    /** Opens the source and target, runs the action, and closes both. */
     void run(Work work) throws InterruptedException {
         if (from.isEmpty() || to.isEmpty() || scopes.isEmpty()) {
             throw CommandException.badUsage(
-                    "say from where to where, and which scopes: --from old:9090 --to new:9090 SCOPE...");
+                    "source, target and scopes are required, for example: --from old:9090 --to new:9090" + " SCOPE...");
         }
         if (scopes.stream().anyMatch(scope -> scope.startsWith("_"))) {
-            throw CommandException.badUsage("scopes of the system are not copied: the target has its own");
+            throw CommandException.badUsage("system scopes (starting with _) cannot be mirrored, got " + scopes);
         }
         try (Ends ends = Ends.open(place(from), place(to), id == null ? Ends.mirrorOf(named(from)) : id)) {
             work.run(ends);
@@ -100,7 +96,7 @@ final class MirrorPlaces extends CommonOptions {
                 : contexts.resolveOneOfTwo(text);
     }
 
-    /** The same for the same controllers, however they are written. */
+    /** Returns a name that is independent of the order and notation of the controller addresses. */
     private String named(String text) {
         return ARCHIVE.matcher(text).matches()
                 ? text

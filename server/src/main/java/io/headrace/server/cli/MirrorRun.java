@@ -18,7 +18,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
-/** A mirror that runs while the command waits, and what it says to people. */
+/** Runs a mirror on behalf of a blocking command and prints its warnings. */
 final class MirrorRun implements MirrorListener, AutoCloseable {
     private final Console console;
     private final Ends ends;
@@ -26,13 +26,15 @@ final class MirrorRun implements MirrorListener, AutoCloseable {
     private final Mirror mirror;
     private final AtomicLong copied = new AtomicLong();
 
-    /** What is wrong now. On the mirror's loop only. */
+    /** Latest error per subject. Accessed only on the mirror's event loop. */
     private final Map<String, String> troubles = new HashMap<>();
 
-    /** Told by the loop, taken by the command; throws if the command is to give up. */
+    /** Passes progress from the event loop to the command thread. A supplier throws to make the command fail. */
     private final BlockingQueue<Supplier<Progress>> told = new LinkedBlockingQueue<>();
 
-    /** @param givesUp whether the command fails if something is stuck: one that is to end would wait for ever */
+    /**
+     * @param givesUp whether to fail when the mirror is stuck, so that a one-shot command does not wait indefinitely
+     */
     MirrorRun(Console console, Ends ends, List<String> scopes, boolean keepsOpen, boolean givesUp) {
         this.console = console;
         this.ends = ends;
@@ -51,7 +53,7 @@ final class MirrorRun implements MirrorListener, AutoCloseable {
         ends.awaitDone(mirror::start);
     }
 
-    /** Waits until the target has all that the source had when a round began. */
+    /** Waits for the next pass, after which the target has all data that the source had at the start of the pass. */
     Progress next() throws InterruptedException {
         return told.take().get();
     }
@@ -83,10 +85,10 @@ final class MirrorRun implements MirrorListener, AutoCloseable {
 
     @Override
     public void lost(StreamName stream, long bytes) {
-        console.note(stream + ": the source has deleted " + Units.bytes(bytes) + " before they were copied");
+        console.note(stream + ": " + Units.bytes(bytes) + " were deleted from the source before they could be copied");
     }
 
-    /** Once for each reason: it is tried again and again. */
+    /** Prints an error only when it changes, because the mirror keeps retrying. */
     @Override
     public void trouble(String what, String why) {
         if (!why.equals(troubles.put(what, why))) {

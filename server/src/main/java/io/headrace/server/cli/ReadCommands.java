@@ -21,20 +21,19 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code headrace read} and {@code headrace tail}. */
+/** Implements {@code headrace read} and {@code headrace tail}. */
 final class ReadCommands {
 
-    /** The options of both. */
+    /** Output options shared by both commands. */
     static final class Printing {
-        @Option(names = "--limit", paramLabel = "N", description = "At most this many events.")
+        @Option(names = "--limit", paramLabel = "N", description = "Maximum number of events to print.")
         long limit = Long.MAX_VALUE;
 
         @Option(
                 names = "--format",
                 paramLabel = "text|json|hex|base64",
-                description =
-                        "How to print the events, one on each line; json includes the position. Default: text, or json"
-                                + " with --output json.")
+                description = "Event format, one event per line; json includes the position. Default: text,"
+                        + " or json with --output json.")
         EventOutput.@Nullable Format format;
 
         EventOutput to(Session session) {
@@ -46,19 +45,23 @@ final class ReadCommands {
 
     private ReadCommands() {}
 
-    @Command(name = "read", description = "Prints the events that are in a stream now, in order for each routing key.")
+    @Command(name = "read", description = "Prints the events currently in a stream, in order per routing key.")
     static void read(
             @Mixin ServerOptions connection,
             @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
             @Option(
                             names = "--from",
                             defaultValue = "earliest",
-                            paramLabel = "PLACE",
-                            description = "earliest, latest, time:INSTANT (what the server got then or later), cut:CUT"
-                                    + " (see headrace stream cut) or position:POSITION (see --format json). Default:"
-                                    + " earliest.")
+                            paramLabel = "POSITION",
+                            description = "Start position: earliest, latest, time:INSTANT (events received at or"
+                                    + " after that time), cut:CUT (see headrace stream cut) or position:POSITION"
+                                    + " (see --format json). Default: earliest.")
                     String from,
-            @Option(names = "--to", defaultValue = "latest", paramLabel = "PLACE", description = "Default: latest.")
+            @Option(
+                            names = "--to",
+                            defaultValue = "latest",
+                            paramLabel = "POSITION",
+                            description = "End position, in the same format as --from. Default: latest.")
                     String to,
             @Mixin Printing printing)
             throws InterruptedException {
@@ -77,15 +80,15 @@ final class ReadCommands {
 
     @Command(
             name = "tail",
-            description = "Prints what is written to a stream from now on, until Ctrl-C or the end of a sealed stream.")
+            description = "Prints new events as they are written, until Ctrl-C or the end of a sealed stream.")
     static void tail(
             @Mixin ServerOptions connection,
             @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
             @Option(
                             names = "--from",
                             defaultValue = "latest",
-                            paramLabel = "PLACE",
-                            description = "Where to begin, as for headrace read. Default: latest.")
+                            paramLabel = "POSITION",
+                            description = "Start position, in the same format as for headrace read. Default: latest.")
                     String from,
             @Mixin Printing printing)
             throws InterruptedException {

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Formats what the HTTP port says about the scaling of a stream. */
+/** Formats the scaling status of a stream as returned by the HTTP API. */
 final class ScalingDescription {
     private static final JsonObject NOTHING = new JsonObject();
 
@@ -21,7 +21,7 @@ final class ScalingDescription {
         Integer target = policy.getInteger("targetRate");
         OutputRow row = new OutputRow()
                 .with("stream", scaling.getString("scope") + "/" + scaling.getString("stream"))
-                .with("targetRate", target, target == null ? "none, segments change by hand" : target + " " + unit)
+                .with("targetRate", target, target == null ? "none (manual scaling)" : target + " " + unit)
                 .with("scalingNow", scaling.getBoolean("busy"), scaling.getBoolean("busy", false) ? "yes" : "no");
         List<OutputRow> segments = new ArrayList<>();
         for (JsonObject segment : objects(scaling.getJsonArray("segments"))) {

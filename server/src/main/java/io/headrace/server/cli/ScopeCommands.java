@@ -13,10 +13,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code headrace scope ...}. */
+/** Implements the {@code headrace scope} commands. */
 @Command(
         name = "scope",
-        description = "Creates, lists and deletes scopes, which are name spaces of streams.",
+        description = "Creates, lists and deletes scopes (namespaces for streams).",
         mixinStandardHelpOptions = true,
         addMethodSubcommands = false)
 final class ScopeCommands {
@@ -25,19 +25,19 @@ final class ScopeCommands {
     @Command(name = "create", description = "Creates a scope.")
     static void create(
             @Mixin ServerOptions connection,
-            @Parameters(paramLabel = "SCOPE", description = "Letters, digits, dots and hyphens.") String scope,
-            @Option(names = "--if-absent", description = "Does nothing if it is there already.") boolean ifAbsent)
+            @Parameters(paramLabel = "SCOPE", description = "Scope name: letters, digits, dots and hyphens.")
+                    String scope,
+            @Option(names = "--if-absent", description = "Does nothing if the scope already exists.") boolean ifAbsent)
             throws InterruptedException {
         connection.run(session -> {
             boolean made = session.administration().createScope(scope).blockingGet();
             if (!made && !ifAbsent) {
-                throw CommandException.failed(
-                        "the scope " + scope + " is there already; that is no error with --if-absent");
+                throw CommandException.failed("scope " + scope + " already exists; use --if-absent to ignore this");
             }
             session.printer()
                     .done(
                             new OutputRow().with("scope", scope).with("created", made),
-                            made ? "created the scope " + scope : "the scope " + scope + " is there already");
+                            made ? "created scope " + scope : "scope " + scope + " already exists");
         });
     }
 
@@ -46,7 +46,7 @@ final class ScopeCommands {
             @Mixin ServerOptions connection,
             @Option(
                             names = {"-a", "--all"},
-                            description = "Those of the system too.")
+                            description = "Includes system scopes.")
                     boolean all)
             throws InterruptedException {
         connection.run(session -> session.printer()
@@ -56,7 +56,7 @@ final class ScopeCommands {
                                 .filter(scope -> all || !scope.startsWith("_"))
                                 .map(scope -> new OutputRow().with("scope", scope))
                                 .blockingIterable(),
-                        "there are no scopes; make one with: headrace scope create NAME"));
+                        "no scopes found; create one with: headrace scope create NAME"));
     }
 
     @Command(name = "delete", description = "Deletes a scope.")
@@ -65,19 +65,19 @@ final class ScopeCommands {
             @Parameters(paramLabel = "SCOPE") String scope,
             @Option(
                             names = {"-r", "--recursive"},
-                            description = "With all streams, reader groups and tables in it.")
+                            description = "Also deletes all streams, reader groups and tables in the scope.")
                     boolean recursive)
             throws InterruptedException {
         Subject subject = Subject.scope(scope);
         connection.run(subject, session -> {
-            // A recursive deletion does not say whether there was anything.
+            // A recursive delete does not report whether the scope existed.
             boolean there =
                     !recursive || session.administration().scopeExists(scope).blockingGet();
             if (!there || !deleted(session, scope, recursive)) {
                 throw Advice.absent("scope", session.client(), subject);
             }
             session.printer()
-                    .done(new OutputRow().with("scope", scope).with("deleted", true), "deleted the scope " + scope);
+                    .done(new OutputRow().with("scope", scope).with("deleted", true), "deleted scope " + scope);
         });
     }
 
@@ -88,7 +88,7 @@ final class ScopeCommands {
                     : session.administration().deleteScope(scope).blockingGet();
         } catch (ConflictException e) {
             throw CommandException.failed(e.getMessage() + "; see headrace stream list " + scope
-                    + ", or delete it with everything in it: headrace scope delete --recursive " + scope);
+                    + ", or delete the scope and its contents with: headrace scope delete --recursive " + scope);
         }
     }
 }

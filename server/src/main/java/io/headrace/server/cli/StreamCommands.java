@@ -26,10 +26,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code headrace stream ...}. */
+/** Implements the {@code headrace stream} commands. */
 @Command(
         name = "stream",
-        description = "Creates, shows, changes and deletes streams.",
+        description = "Creates, describes, updates and deletes streams.",
         mixinStandardHelpOptions = true,
         addMethodSubcommands = false)
 final class StreamCommands {
@@ -40,32 +40,32 @@ final class StreamCommands {
             @Mixin ServerOptions connection,
             @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
             @Mixin StreamSettings settings,
-            @Option(names = "--if-absent", description = "Does nothing if it is there already.") boolean ifAbsent)
+            @Option(names = "--if-absent", description = "Does nothing if the stream already exists.") boolean ifAbsent)
             throws InterruptedException {
         StreamConfiguration wanted = settings.applyTo(StreamConfiguration.fixed(1));
         connection.run(Subject.stream(stream), session -> {
             boolean made = session.administration().createStream(stream, wanted).blockingGet();
             if (!made && !ifAbsent) {
-                throw CommandException.failed(
-                        "the stream " + stream
-                                + " is there already; that is no error with --if-absent, and headrace stream update changes it");
+                throw CommandException.failed("stream " + stream
+                        + " already exists; use --if-absent to ignore this, or headrace stream update to"
+                        + " change it");
             }
             session.printer()
                     .done(
                             new OutputRow().with("stream", stream).with("created", made),
-                            made ? "created the stream " + stream : "the stream " + stream + " is there already");
+                            made ? "created stream " + stream : "stream " + stream + " already exists");
         });
     }
 
-    @Command(name = "list", description = "Lists the streams of a scope.")
+    @Command(name = "list", description = "Lists the streams in a scope.")
     static void list(
             @Mixin ServerOptions connection,
             @Parameters(paramLabel = "SCOPE") String scope,
-            @Option(names = "--tag", paramLabel = "WORD", description = "Only streams with this tag.") @Nullable
+            @Option(names = "--tag", paramLabel = "TAG", description = "Lists only streams with this tag.") @Nullable
                     String tag,
             @Option(
                             names = {"-a", "--all"},
-                            description = "Those of the system too.")
+                            description = "Includes system streams.")
                     boolean all)
             throws InterruptedException {
         connection.run(Subject.scope(scope), session -> {
@@ -77,13 +77,11 @@ final class StreamCommands {
                             streams.filter(stream -> all || !stream.name().startsWith("_"))
                                     .map(stream -> new OutputRow().with("stream", stream))
                                     .blockingIterable(),
-                            "there are no such streams; make one with: headrace stream create " + scope + "/NAME");
+                            "no matching streams; create one with: headrace stream create " + scope + "/NAME");
         });
     }
 
-    @Command(
-            name = "describe",
-            description = "Shows a stream: settings, segments, how much is in them, how fast they grow.")
+    @Command(name = "describe", description = "Shows a stream's settings, segments, size and write rate.")
     static void describe(
             @Mixin ServerOptions connection,
             @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
@@ -91,14 +89,14 @@ final class StreamCommands {
                             names = "--measure",
                             paramLabel = "TIME",
                             defaultValue = "1s",
-                            description = "For how long to measure the write rate; 0s leaves it out. Default: 1s.")
+                            description = "Sampling period for the write rate; 0s skips the measurement. Default: 1s.")
                     Duration measure)
             throws InterruptedException {
         connection.run(Subject.stream(stream), session -> session.printer()
                 .show(StreamDescription.of(session.client(), stream, measure)));
     }
 
-    @Command(name = "update", description = "Changes settings of a stream; those that are not given stay as they are.")
+    @Command(name = "update", description = "Updates stream settings. Omitted settings remain unchanged.")
     static void update(
             @Mixin ServerOptions connection,
             @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
@@ -106,7 +104,7 @@ final class StreamCommands {
             throws InterruptedException {
         if (settings.isEmpty()) {
             throw CommandException.badUsage(
-                    "say what to change, such as --retention 7d; see headrace stream update --help");
+                    "specify at least one setting, such as --retention 7d; see headrace stream update" + " --help");
         }
         connection.run(Subject.stream(stream), session -> {
             StreamConfiguration before =
@@ -119,13 +117,14 @@ final class StreamCommands {
                                     .with("stream", stream)
                                     .with("scaling", StreamSettings.text(next.scaling()))
                                     .with("retention", StreamSettings.text(next.retention())),
-                            "changed the stream " + stream);
+                            "updated stream " + stream);
         });
     }
 
     @Command(
             name = "scale",
-            description = "Replaces the segments by others of equal size; writers and readers go on meanwhile.")
+            description = "Replaces the current segments with new ones that cover equal key ranges, without"
+                    + " interrupting writers or readers.")
     static void scale(
             @Mixin ServerOptions connection,
             @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
@@ -137,20 +136,20 @@ final class StreamCommands {
                 Scaling.scale(session.administration(), stream, segments).blockingAwait();
             } catch (IllegalArgumentException e) {
                 throw CommandException.badUsage(
-                        e.getMessage() + ", with headrace stream update " + stream + " --min-segments " + segments);
+                        e.getMessage() + "; run: headrace stream update " + stream + " --min-segments " + segments);
             } catch (ConflictException e) {
-                throw CommandException.failed(e.getMessage() + "; it may be scaling by itself: try again in a moment");
+                throw CommandException.failed(e.getMessage() + "; auto-scaling may be in progress, retry shortly");
             }
             session.printer()
                     .done(
                             new OutputRow().with("stream", stream).with("segments", segments),
-                            "the stream " + stream + " has " + segments + " segments now");
+                            "scaled stream " + stream + " to " + segments + " segments");
         });
     }
 
     @Command(
             name = "scaling",
-            description = "Shows the load of a stream with automatic scaling, and why it scales or does not.")
+            description = "Shows the load of an auto-scaling stream and the reasons for its scaling decisions.")
     static void scaling(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream) {
         connection
                 .printer()
@@ -159,22 +158,22 @@ final class StreamCommands {
                         .get("/v1/scopes/" + stream.scope() + "/streams/" + stream.name() + "/scaling")));
     }
 
-    @Command(name = "truncate", description = "Deletes the data before a place.")
+    @Command(name = "truncate", description = "Deletes all data before a position.")
     static void truncate(
             @Mixin ServerOptions connection,
             @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
             @Option(
                             names = "--before",
                             required = true,
-                            paramLabel = "PLACE",
-                            description = "latest, time:INSTANT (when the server got the events), cut:CUT or"
+                            paramLabel = "POSITION",
+                            description = "Truncation point: latest, time:INSTANT (server receive time), cut:CUT or"
                                     + " position:POSITION.")
                     String before)
             throws InterruptedException {
         connection.run(Subject.stream(stream), session -> {
             StreamCut cut = cut(session, stream, before);
             session.administration().truncate(cut).blockingAwait();
-            // Of a time that is long ago, not all that came before may be known to have.
+            // Time lookups are approximate for old data, so some earlier events may remain.
             Instant oldest = session.client()
                     .reader(stream, Serializers.bytes())
                     .from(ReadFrom.cut(cut))
@@ -186,21 +185,21 @@ final class StreamCommands {
                                     .with("stream", stream)
                                     .with("begins", Places.of(cut))
                                     .with("oldest", oldest),
-                            "deleted what was in " + stream + " before " + before + "; "
+                            "truncated stream " + stream + " at " + before + "; "
                                     + (oldest == null
-                                            ? "nothing is left"
-                                            : "the oldest event that is left came at " + oldest));
+                                            ? "the stream is now empty"
+                                            : "the oldest remaining event was received at " + oldest));
         });
     }
 
-    @Command(name = "cut", description = "Prints a place in a stream as a stream cut, which never moves.")
+    @Command(name = "cut", description = "Resolves a position to a fixed stream cut and prints it.")
     static void cut(
             @Mixin ServerOptions connection,
             @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
             @Option(
                             names = "--at",
                             defaultValue = "latest",
-                            paramLabel = "PLACE",
+                            paramLabel = "POSITION",
                             description =
                                     "earliest, latest, time:INSTANT, cut:CUT or position:POSITION. Default: latest.")
                     String at)
@@ -219,13 +218,13 @@ final class StreamCommands {
                 .blockingGet();
     }
 
-    @Command(name = "seal", description = "Seals a stream: it can still be read, but never written to again.")
+    @Command(name = "seal", description = "Seals a stream, making it permanently read-only.")
     static void seal(
             @Mixin ServerOptions connection,
             @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
             @Option(
                             names = {"-f", "--force"},
-                            description = "Aborts prepared transactions, whose events are lost.")
+                            description = "Aborts prepared transactions and discards their events.")
                     boolean force)
             throws InterruptedException {
         connection.run(Subject.stream(stream), session -> {
@@ -239,7 +238,7 @@ final class StreamCommands {
             }
             session.administration().sealStream(stream).blockingAwait();
             session.printer()
-                    .done(new OutputRow().with("stream", stream).with("sealed", true), "sealed the stream " + stream);
+                    .done(new OutputRow().with("stream", stream).with("sealed", true), "sealed stream " + stream);
         });
     }
 
@@ -249,7 +248,7 @@ final class StreamCommands {
             @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
             @Option(
                             names = {"-f", "--force"},
-                            description = "Seals it first.")
+                            description = "Seals the stream first.")
                     boolean force)
             throws InterruptedException {
         Subject subject = Subject.stream(stream);
@@ -262,11 +261,11 @@ final class StreamCommands {
                     throw Advice.absent("stream", session.client(), subject);
                 }
             } catch (ConflictException e) {
-                throw CommandException.failed(e.getMessage() + "; seal it before, with: headrace stream seal " + stream
-                        + " or headrace stream delete --force " + stream);
+                throw CommandException.failed(e.getMessage() + "; run headrace stream seal " + stream
+                        + " first, or use: headrace stream delete --force " + stream);
             }
             session.printer()
-                    .done(new OutputRow().with("stream", stream).with("deleted", true), "deleted the stream " + stream);
+                    .done(new OutputRow().with("stream", stream).with("deleted", true), "deleted stream " + stream);
         });
     }
 }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class StreamDescription {
     private StreamDescription() {}
 
-    /** @param measure for how long to measure the write rate; zero to leave it out */
+    /** @param measure the sampling period for the write rate, or zero to omit the rate */
     static OutputRow of(HeadraceClient client, StreamName stream, Duration measure) throws InterruptedException {
         StreamConfiguration settings =
                 client.administration().configuration(stream).blockingGet();
@@ -44,7 +44,7 @@ final class StreamDescription {
         return row(stream, settings, current, now, measure.isZero() ? null : rates(before, now, seconds));
     }
 
-    /** Bytes per second by segment id. */
+    /** Returns the write rates in bytes per second, keyed by segment ID. */
     private static Map<Long, Double> rates(List<SegmentRange> before, List<SegmentRange> now, double seconds) {
         Map<Long, Long> ends = new TreeMap<>();
         before.forEach(range -> ends.put(range.segmentId(), range.toOffset()));

@@ -10,66 +10,67 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options for the settings of a stream. */
+/** Command-line options for a stream's configuration. */
 final class StreamSettings {
     private static final int KIB = 1024;
 
-    @Option(names = "--segments", paramLabel = "N", description = "Fixed number of segments: no automatic scaling.")
+    @Option(names = "--segments", paramLabel = "N", description = "Fixed number of segments. Disables auto-scaling.")
     @Nullable
     Integer segments;
 
     @Option(
             names = "--rate-events",
             paramLabel = "N",
-            description = "Automatic scaling: the target rate of a segment, in events per second.")
+            description = "Auto-scaling target rate per segment, in events per second.")
     @Nullable
     Integer rateEvents;
 
     @Option(
             names = "--rate-bytes",
             paramLabel = "SIZE",
-            description = "Automatic scaling: the target rate of a segment, in bytes per second, such as 1MiB.")
+            description = "Auto-scaling target rate per segment, in bytes per second, such as 1MiB.")
     @Nullable
     String rateBytes;
 
-    @Option(names = "--scale-factor", paramLabel = "N", description = "How many segments a hot one is split into.")
+    @Option(
+            names = "--scale-factor",
+            paramLabel = "N",
+            description = "Number of segments that a hot segment is split into.")
     @Nullable
     Integer scaleFactor;
 
-    @Option(names = "--min-segments", paramLabel = "N", description = "Least number of segments to scale down to.")
+    @Option(names = "--min-segments", paramLabel = "N", description = "Minimum number of segments when scaling down.")
     @Nullable
     Integer minSegments;
 
     @Option(
             names = "--retention",
             paramLabel = "TIME|SIZE|none",
-            description =
-                    "How much data to keep, by age (7d) or size (10GB); none keeps everything. More is kept while a"
-                            + " reader group that subscribes to the stream has not read it, as each one does that this program"
-                            + " or a WebSocket creates. Also holds for a stream that is sealed.")
+            description = "Amount of data to retain, by age (7d) or size (10GB); none retains everything."
+                    + " Data is retained longer until all subscribed reader groups have read it. Groups"
+                    + " created with this CLI or over WebSocket are always subscribed. Also applies to"
+                    + " sealed streams.")
     @Nullable
     String retention;
 
     @Option(
             names = "--retention-max",
             paramLabel = "TIME|SIZE|none",
-            description =
-                    "Data beyond this age or size is deleted even if a reader group has not read it. With none, the default of"
-                            + " a new stream, a group that nobody reads keeps everything until it is deleted.")
+            description = "Data beyond this age or size is deleted even if a reader group has not read it."
+                    + " With none (the default for new streams), unread data is retained until an"
+                    + " inactive group is deleted.")
     @Nullable
     String retentionMax;
 
     @Option(
             names = "--timestamp-aggregation-timeout",
             paramLabel = "TIME",
-            description = "How long a writer that has stopped noting times holds back watermarks; 0s: not at all.")
+            description = "How long a writer that has stopped reporting timestamps holds back watermarks; 0s disables"
+                    + " the wait.")
     @Nullable
     String timestampPatience;
 
-    @Option(
-            names = "--tag",
-            paramLabel = "WORD",
-            description = "A word to find the stream by; may be given several times.")
+    @Option(names = "--tag", paramLabel = "TAG", description = "Tag for finding the stream. May be repeated.")
     String @Nullable [] tags;
 
     boolean isEmpty() {
@@ -85,16 +86,16 @@ final class StreamSettings {
     }
 
     /**
-     * These settings with the changes that the options ask for.
+     * Returns the given configuration with these options applied.
      *
-     * @throws IllegalArgumentException if they contradict each other or are out of bounds
+     * @throws IllegalArgumentException if the options conflict or are out of range
      */
     StreamConfiguration applyTo(StreamConfiguration before) {
         StreamConfiguration next = before.withScaling(scaling(before.scaling()));
         if (retention != null) {
             next = next.withRetention(retention(retention, retentionMax, before.retention()));
         } else if (retentionMax != null) {
-            throw new IllegalArgumentException("--retention-max needs --retention, too");
+            throw new IllegalArgumentException("--retention-max requires --retention");
         }
         if (timestampPatience != null) {
             next = next.withTimestampPatience(Units.duration(timestampPatience));
@@ -105,12 +106,12 @@ final class StreamSettings {
     private ScalingPolicy scaling(ScalingPolicy before) {
         int ways = (segments == null ? 0 : 1) + (rateEvents == null ? 0 : 1) + (rateBytes == null ? 0 : 1);
         if (ways > 1) {
-            throw new IllegalArgumentException("give one of --segments, --rate-events and --rate-bytes");
+            throw new IllegalArgumentException("--segments, --rate-events and --rate-bytes are mutually exclusive");
         }
         if (segments != null) {
             if (scaleFactor != null || minSegments != null) {
                 throw new IllegalArgumentException(
-                        "--scale-factor and --min-segments go with --rate-events or --rate-bytes");
+                        "--scale-factor and --min-segments require --rate-events or --rate-bytes");
             }
             return new ScalingPolicy.Fixed(segments);
         }
@@ -122,7 +123,8 @@ final class StreamSettings {
         if (rateBytes != null) {
             long rate = Units.bytes(rateBytes) / KIB;
             if (rate < 1 || rate > Integer.MAX_VALUE) {
-                throw new IllegalArgumentException("--rate-bytes must be at least 1KiB, and below 2TiB");
+                throw new IllegalArgumentException(
+                        "--rate-bytes must be at least 1KiB and less than 2TiB, got " + rateBytes);
             }
             return new ScalingPolicy.ByDataRate((int) rate, factor, min);
         }
@@ -134,7 +136,7 @@ final class StreamSettings {
         }
         if (scaleFactor != null || minSegments != null) {
             throw new IllegalArgumentException(
-                    "--scale-factor and --min-segments go with --rate-events or --rate-bytes");
+                    "--scale-factor and --min-segments require --rate-events or --rate-bytes");
         }
         return before;
     }
@@ -146,7 +148,7 @@ final class StreamSettings {
         return before instanceof ScalingPolicy.ByDataRate rate ? rate.splitInto() : 2;
     }
 
-    /** Without {@code atMost} the maximum stays as it was. */
+    /** Builds the retention policy. Keeps the existing maximum if {@code atMost} is null. */
     private static RetentionPolicy retention(String atLeast, @Nullable String atMost, RetentionPolicy before) {
         if (isNone(atLeast)) {
             return new RetentionPolicy.Unlimited();
@@ -171,16 +173,19 @@ final class StreamSettings {
 
     private static void checkMaximum(boolean fits, RetentionPolicy before) {
         if (!fits) {
-            throw new IllegalArgumentException(
-                    "the stream keeps " + text(before) + ": give another --retention-max, too, or none");
+            throw new IllegalArgumentException("--retention conflicts with the maximum of the current policy ("
+                    + text(before) + "); also set --retention-max to a new value or none");
         }
     }
 
-    /** Whoever means megabytes or months by 6M must not have all deleted that is older than six minutes. */
+    /**
+     * Parses a retention age. Rejects values such as 6M, which may mean megabytes or months but would delete all data
+     * older than six minutes.
+     */
     private static Duration age(String text) {
         if (text.strip().toLowerCase(Locale.ROOT).matches("\\d+\\s*m")) {
-            throw new IllegalArgumentException("\"" + text
-                    + "\" could be a time or a size: write min for minutes, MB for megabytes, or d for days");
+            throw new IllegalArgumentException(
+                    "\"" + text + "\" is ambiguous; use min for minutes, MB for megabytes, or d for days");
         }
         return Units.duration(text);
     }
@@ -195,14 +200,14 @@ final class StreamSettings {
 
     static String text(ScalingPolicy policy) {
         if (policy instanceof ScalingPolicy.ByEventRate rate) {
-            return rate.eventsPerSecond() + " events/s in a segment, split into " + rate.splitInto() + ", at least "
+            return rate.eventsPerSecond() + " events/s per segment, scale factor " + rate.splitInto() + ", at least "
                     + rate.minSegments() + " segments";
         }
         if (policy instanceof ScalingPolicy.ByDataRate rate) {
-            return rate.kibibytesPerSecond() + " KiB/s in a segment, split into " + rate.splitInto() + ", at least "
+            return rate.kibibytesPerSecond() + " KiB/s per segment, scale factor " + rate.splitInto() + ", at least "
                     + rate.minSegments() + " segments";
         }
-        return "by hand";
+        return "manual";
     }
 
     static String text(RetentionPolicy policy) {

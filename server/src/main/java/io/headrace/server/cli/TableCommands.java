@@ -25,14 +25,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code headrace kvt ...}. */
+/** Implements the {@code headrace kvt} commands. */
 @Command(
         name = "kvt",
-        description = "Key-value tables: creates, lists and deletes them, reads and changes what is in them.",
+        description = "Manages key-value tables and their entries.",
         mixinStandardHelpOptions = true,
         addMethodSubcommands = false)
 final class TableCommands {
-    private static final String KEY = "Text; \\x80 is a byte, and \\\\ a backslash.";
+    private static final String KEY = "Key as text. Write a raw byte as \\x80 and a backslash as \\\\.";
 
     private TableCommands() {}
 
@@ -44,32 +44,33 @@ final class TableCommands {
                             names = "--partitions",
                             defaultValue = "1",
                             paramLabel = "N",
-                            description = "Parts that its keys are spread over. Default: 1.")
+                            description = "Number of table partitions. Default: 1.")
                     int partitions,
             @Option(
                             names = "--key-bytes",
                             defaultValue = "64",
                             paramLabel = "N",
-                            description = "Length of all keys; shorter ones are padded with zero bytes. Default: 64.")
+                            description = "Primary key length in bytes. Shorter keys are padded with zero bytes."
+                                    + " Default: 64.")
                     int keyBytes,
             @Option(
                             names = "--secondary-bytes",
                             defaultValue = "0",
                             paramLabel = "N",
-                            description = "Length of the second part of all keys. Default: 0, no second part.")
+                            description = "Secondary key length in bytes. Default: 0 (no secondary key).")
                     int secondaryBytes)
             throws InterruptedException {
         TableConfiguration settings = TableConfiguration.of(partitions, keyBytes, secondaryBytes);
         connection.run(Subject.table(table), session -> {
             if (!session.administration().createTable(table, settings).blockingGet()) {
-                throw CommandException.failed("the table " + table + " is there already");
+                throw CommandException.failed("table " + table + " already exists");
             }
             session.printer()
-                    .done(new OutputRow().with("table", table).with("created", true), "created the table " + table);
+                    .done(new OutputRow().with("table", table).with("created", true), "created table " + table);
         });
     }
 
-    @Command(name = "list", description = "Lists the tables of a scope.")
+    @Command(name = "list", description = "Lists the tables in a scope.")
     static void list(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE") String scope)
             throws InterruptedException {
         connection.run(Subject.scope(scope), session -> session.printer()
@@ -78,10 +79,10 @@ final class TableCommands {
                                 .tables(scope)
                                 .map(table -> new OutputRow().with("table", table))
                                 .blockingIterable(),
-                        "there are no tables in " + scope + "; make one with: headrace kvt create " + scope + "/NAME"));
+                        "no tables in scope " + scope + "; create one with: headrace kvt create " + scope + "/NAME"));
     }
 
-    @Command(name = "delete", description = "Deletes a table with all that is in it.")
+    @Command(name = "delete", description = "Deletes a table and all its entries.")
     static void delete(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE/TABLE") TableName table)
             throws InterruptedException {
         Subject subject = Subject.table(table);
@@ -90,7 +91,7 @@ final class TableCommands {
                 throw Advice.absent("table", session.client(), subject);
             }
             session.printer()
-                    .done(new OutputRow().with("table", table).with("deleted", true), "deleted the table " + table);
+                    .done(new OutputRow().with("table", table).with("deleted", true), "deleted table " + table);
         });
     }
 
@@ -99,7 +100,7 @@ final class TableCommands {
             @Mixin ServerOptions connection,
             @Parameters(index = "0", paramLabel = "SCOPE/TABLE") TableName table,
             @Parameters(index = "1", paramLabel = "KEY", description = KEY) String key,
-            @Option(names = "--secondary", paramLabel = "KEY", description = "The second part of the key.") @Nullable
+            @Option(names = "--secondary", paramLabel = "KEY", description = "Secondary key.") @Nullable
                     String secondary)
             throws InterruptedException {
         connection.run(Subject.table(table), session -> {
@@ -108,7 +109,7 @@ final class TableCommands {
                     open(session, table).get(keys.of(key, secondary)).blockingGet();
             if (entry == null) {
                 throw CommandException.failed(
-                        "there is no key " + key + " in " + table + "; see headrace kvt scan " + table);
+                        "key " + key + " does not exist in table " + table + "; see headrace kvt scan " + table);
             }
             session.printer().done(row(keys, entry), entry.value());
         });
@@ -120,15 +121,18 @@ final class TableCommands {
             @Parameters(index = "0", paramLabel = "SCOPE/TABLE") TableName table,
             @Parameters(index = "1", paramLabel = "KEY", description = KEY) String key,
             @Parameters(index = "2", paramLabel = "VALUE") String value,
-            @Option(names = "--secondary", paramLabel = "KEY", description = "The second part of the key.") @Nullable
+            @Option(names = "--secondary", paramLabel = "KEY", description = "Secondary key.") @Nullable
                     String secondary,
-            @Option(names = "--if-absent", description = "Only if the key is not there.") boolean ifAbsent,
-            @Option(names = "--if-version", paramLabel = "VERSION", description = "Only if the key has this version.")
+            @Option(names = "--if-absent", description = "Writes only if the key does not exist.") boolean ifAbsent,
+            @Option(
+                            names = "--if-version",
+                            paramLabel = "VERSION",
+                            description = "Writes only if the entry has this version.")
                     @Nullable
                     TableVersion ifVersion)
             throws InterruptedException {
         if (ifAbsent && ifVersion != null) {
-            throw CommandException.badUsage("give one of --if-absent and --if-version");
+            throw CommandException.badUsage("--if-absent and --if-version are mutually exclusive");
         }
         connection.run(Subject.table(table), session -> {
             TableKeys keys = keys(session, table);
@@ -152,9 +156,12 @@ final class TableCommands {
             @Mixin ServerOptions connection,
             @Parameters(index = "0", paramLabel = "SCOPE/TABLE") TableName table,
             @Parameters(index = "1", paramLabel = "KEY", description = KEY) String key,
-            @Option(names = "--secondary", paramLabel = "KEY", description = "The second part of the key.") @Nullable
+            @Option(names = "--secondary", paramLabel = "KEY", description = "Secondary key.") @Nullable
                     String secondary,
-            @Option(names = "--if-version", paramLabel = "VERSION", description = "Only if the key has this version.")
+            @Option(
+                            names = "--if-version",
+                            paramLabel = "VERSION",
+                            description = "Removes the entry only if it has this version.")
                     @Nullable
                     TableVersion ifVersion)
             throws InterruptedException {
@@ -171,17 +178,19 @@ final class TableCommands {
         });
     }
 
-    @Command(name = "scan", description = "Lists the entries of a table in the order of their keys.")
+    @Command(name = "scan", description = "Lists the entries of a table in key order.")
     static void scan(
             @Mixin ServerOptions connection,
             @Parameters(paramLabel = "SCOPE/TABLE") TableName table,
             @Option(
                             names = "--prefix",
                             paramLabel = "TEXT",
-                            description = "Only keys that begin with this; see headrace kvt get --help.")
+                            description = "Lists only keys with this prefix. See headrace kvt get --help for the key"
+                                    + " syntax.")
                     @Nullable
                     String prefix,
-            @Option(names = "--limit", paramLabel = "N", description = "At most this many.") @Nullable Long limit)
+            @Option(names = "--limit", paramLabel = "N", description = "Maximum number of entries to list.") @Nullable
+                    Long limit)
             throws InterruptedException {
         connection.run(Subject.table(table), session -> {
             TableKeys keys = keys(session, table);
@@ -193,7 +202,7 @@ final class TableCommands {
                                     .take(limit == null ? Long.MAX_VALUE : limit)
                                     .map(entry -> row(keys, entry))
                                     .blockingIterable(),
-                            "there are no such entries in " + table);
+                            "no matching entries in table " + table);
         });
     }
 
@@ -212,7 +221,7 @@ final class TableCommands {
     }
 
     private static CommandException changed(ConflictException cause, TableName table, String key) {
-        return CommandException.failed(
-                cause.getMessage() + "; nothing was changed: see headrace kvt get -o json " + table + " " + key);
+        return CommandException.failed(cause.getMessage()
+                + "; nothing was changed; check the entry with: headrace kvt get -o json " + table + " " + key);
     }
 }

@@ -16,9 +16,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys of a table as text. {@code \x80} is a byte, and {@code \\} a backslash, so each key has a text, and the one that is
- * printed can be given. All keys of a table have the same number of bytes; a shorter text is filled up with zero bytes, which
- * are left out again when it is shown.
+ * Converts table keys to and from text. {@code \x80} denotes a raw byte and {@code \\} a backslash, so every key can be
+ * printed and parsed back. Keys have a fixed length per table: shorter input is padded with zero bytes, and the padding
+ * is omitted when printing.
  */
 final class TableKeys {
     private static final Pattern PART = Pattern.compile("\\\\x([0-9a-fA-F]{2})|\\\\(\\\\)|([^\\\\]+)");
@@ -30,10 +30,10 @@ final class TableKeys {
         this.settings = settings;
     }
 
-    /** @throws CommandException if it does not fit into the table's keys */
+    /** @throws CommandException if the key does not match the table's key format */
     TableKey of(String primary, @Nullable String secondary) {
         if (secondary == null && settings.secondaryKeyBytes() > 0) {
-            throw CommandException.badUsage("keys of this table have two parts: give the second with --secondary");
+            throw CommandException.badUsage("this table requires a secondary key; specify it with --secondary");
         }
         return TableKey.of(
                 fill(primary, settings.primaryKeyBytes()),
@@ -43,13 +43,13 @@ final class TableKeys {
     private static byte[] fill(String text, int length) {
         byte[] bytes = bytes(text);
         if (bytes.length > length) {
-            throw CommandException.badUsage(
-                    "\"" + text + "\" has " + bytes.length + " bytes; here " + length + " are the most");
+            throw CommandException.badUsage("key \"" + text + "\" is " + bytes.length
+                    + " bytes long, but the maximum for this table is " + length);
         }
         return Arrays.copyOf(bytes, length);
     }
 
-    /** @throws CommandException if a backslash is followed by something else than above */
+    /** @throws CommandException if the text contains an invalid escape sequence */
     static byte[] bytes(String text) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         Matcher part = PART.matcher(text);
@@ -65,13 +65,13 @@ final class TableKeys {
             part.region(end, text.length());
         }
         if (end < text.length()) {
-            throw CommandException.badUsage("\"" + text
-                    + "\" has a backslash that stands for nothing: write a byte as \\x80, and a backslash as \\\\");
+            throw CommandException.badUsage(
+                    "invalid escape sequence in \"" + text + "\"; write a byte as \\x80 and a backslash as \\\\");
         }
         return bytes.toByteArray();
     }
 
-    /** Adds a key to what is shown. */
+    /** Adds a key to an output row. */
     OutputRow put(OutputRow row, TableKey key) {
         row.with("key", text(key.primary()));
         return settings.secondaryKeyBytes() == 0 ? row : row.with("secondary", text(key.secondary()));
@@ -90,7 +90,7 @@ final class TableKeys {
                 return text.replace("\\", "\\\\");
             }
         } catch (CharacterCodingException e) {
-            // Shown as bytes.
+            // Not valid UTF-8, so fall back to escaped bytes.
         }
         StringBuilder text = new StringBuilder();
         while (rest.hasRemaining()) {

@@ -12,13 +12,13 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code headrace tier}. */
+/** Implements {@code headrace tier}. */
 final class TierCommand {
     private TierCommand() {}
 
     @Command(
             name = "tier",
-            description = "Shows long-term storage: its address, how much data waits for it on each node, and why.")
+            description = "Shows the long-term storage address, each node's backlog, and the cause of any delay.")
     static void tier(@Mixin ServerOptions connection) {
         HttpQueries http = connection.http();
         JsonObject health = http.get("/health");
@@ -43,7 +43,8 @@ final class TierCommand {
         JsonObject tier = health.getJsonObject("longTermStorage");
         if (tier == null) {
             throw CommandException.failed(
-                    "the server does not say how its long-term storage is; is it of this version?");
+                    "the server did not report its long-term storage status; check that its version"
+                            + " matches this CLI");
         }
         String problem = tier.getString("problem", "");
         return row.with("address", tier.getString("address"))

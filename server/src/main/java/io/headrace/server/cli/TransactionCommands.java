@@ -27,11 +27,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code headrace transaction ...}. */
+/** Implements the {@code headrace transaction} commands. */
 @Command(
         name = "transaction",
         description = {
-            "Begins, fills and ends transactions, with a command for each step.",
+            "Begins, writes to, commits and aborts transactions in separate steps.",
             "To write a whole transaction with one command, use headrace write --transaction."
         },
         mixinStandardHelpOptions = true,
@@ -39,7 +39,7 @@ import picocli.CommandLine.Parameters;
 final class TransactionCommands {
     private TransactionCommands() {}
 
-    @Command(name = "begin", description = "Begins a transaction and prints its id.")
+    @Command(name = "begin", description = "Begins a transaction and prints its ID.")
     static void begin(
             @Mixin ServerOptions connection,
             @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
@@ -47,9 +47,8 @@ final class TransactionCommands {
                             names = "--lease",
                             paramLabel = "TIME",
                             defaultValue = "2min",
-                            description =
-                                    "How long it stays open, 10s to 10min. If a transaction write takes longer than"
-                                            + " 11s, about 2min are left after it. Default: 2min.")
+                            description = "Transaction lease, from 10s to 10min. A transaction write that"
+                                    + " takes longer than 11s renews the lease to about 2min. Default:" + " 2min.")
                     Duration lease)
             throws InterruptedException {
         WriterOptions options = WriterOptions.defaults().withLease(lease);
@@ -71,12 +70,19 @@ final class TransactionCommands {
 
     @Command(
             name = "write",
-            description = {"Adds each line of standard input or of files to an open transaction.", EventOptions.LINES})
+            description = {
+                "Writes each line of the given files or standard input to an open transaction.",
+                EventOptions.LINES
+            })
     static void write(
             @Mixin ServerOptions connection,
             @Parameters(index = "0", paramLabel = "SCOPE/STREAM") StreamName stream,
             @Parameters(index = "1", paramLabel = "ID") UUID id,
-            @Parameters(index = "2..*", arity = "0..*", paramLabel = "FILE", description = "- is standard input.")
+            @Parameters(
+                            index = "2..*",
+                            arity = "0..*",
+                            paramLabel = "FILE",
+                            description = "Input files; use - for standard input.")
                     @Nullable
                     List<Path> files,
             @Mixin EventOptions options)
@@ -88,8 +94,8 @@ final class TransactionCommands {
                         .writeAll(input.flow(), RoutingKeys.Keyed::key)
                         .blockingAwait();
             } catch (CommandException e) {
-                throw CommandException.failed(e.getMessage() + "; before that, " + Units.events(input.count())
-                        + " added to the transaction " + id);
+                throw CommandException.failed(
+                        e.getMessage() + "; " + Units.events(input.count()) + " already added to transaction " + id);
             }
             session.printer()
                     .done(
@@ -97,7 +103,7 @@ final class TransactionCommands {
                                     .with("stream", stream)
                                     .with("transaction", id)
                                     .with("events", input.count()),
-                            Units.events(input.count()) + " added to the transaction " + id);
+                            Units.events(input.count()) + " added to transaction " + id);
         });
     }
 
@@ -109,11 +115,11 @@ final class TransactionCommands {
             throws InterruptedException {
         connection.run(Subject.stream(stream), session -> {
             resume(session, stream, id).commit().blockingAwait();
-            session.printer().done(row(stream, id, Transaction.Status.COMMITTED), "committed the transaction " + id);
+            session.printer().done(row(stream, id, Transaction.Status.COMMITTED), "committed transaction " + id);
         });
     }
 
-    @Command(name = "abort", description = "Aborts a transaction, or all that an owner has prepared.")
+    @Command(name = "abort", description = "Aborts a transaction, or all transactions prepared by an owner.")
     static void abort(
             @Mixin ServerOptions connection,
             @Parameters(index = "0", paramLabel = "SCOPE/STREAM") StreamName stream,
@@ -121,30 +127,35 @@ final class TransactionCommands {
             @Option(
                             names = "--owner",
                             paramLabel = "NAME",
-                            description = "All that this owner has prepared and not committed. Their events are lost.")
+                            description = "Aborts all uncommitted transactions prepared by this owner and discards"
+                                    + " their events.")
                     @Nullable
                     String owner)
             throws InterruptedException {
         if ((id == null) == (owner == null)) {
-            throw CommandException.badUsage("name either a transaction or an owner; headrace transaction list --open "
-                    + stream + " shows both");
+            throw CommandException.badUsage(
+                    "specify either a transaction ID or --owner; list both with: headrace transaction list" + " --open "
+                            + stream);
         }
         connection.run(Subject.stream(stream), session -> {
             if (id != null) {
                 resume(session, stream, id).abort().blockingAwait();
-                session.printer().done(row(stream, id, Transaction.Status.ABORTED), "aborted the transaction " + id);
+                session.printer().done(row(stream, id, Transaction.Status.ABORTED), "aborted transaction " + id);
             } else if (owner != null) {
                 requireOwner(session, stream, owner);
                 session.client().transactions(stream).abortAll(owner).blockingAwait();
                 session.printer()
                         .done(
                                 new OutputRow().with("stream", stream).with("owner", owner),
-                                "aborted all transactions that " + owner + " had prepared");
+                                "aborted all transactions prepared by " + owner);
             }
         });
     }
 
-    /** Else a mistyped name, or that of a job whose tasks have names of their own, would seem to have ended its transactions. */
+    /**
+     * Fails if the owner has no prepared transactions. Otherwise an abort would appear to succeed for a mistyped name,
+     * or for the name of a job whose tasks use their own owner names.
+     */
     private static void requireOwner(Session session, StreamName stream, String owner) {
         boolean hasAny = session.client()
                 .transactions(stream)
@@ -154,18 +165,21 @@ final class TransactionCommands {
         if (!hasAny) {
             requireStream(session, stream);
             throw CommandException.failed(owner + " has no prepared transactions in " + stream
-                    + "; headrace transaction list --open " + stream + " shows the owners");
+                    + "; list the owners with: headrace transaction list --open " + stream);
         }
     }
 
-    /** For a stream that does not exist the server lists no transactions, and no error. */
+    /**
+     * Fails if the stream does not exist, because the server would return an empty transaction list instead of an
+     * error.
+     */
     private static void requireStream(Session session, StreamName stream) {
         if (!session.administration().streamExists(stream).blockingGet()) {
             throw Advice.absent("stream", session.client(), Subject.stream(stream));
         }
     }
 
-    @Command(name = "status", description = "Tells whether a transaction is open, and how it ended if not.")
+    @Command(name = "status", description = "Prints the status of a transaction.")
     static void status(
             @Mixin ServerOptions connection,
             @Parameters(index = "0", paramLabel = "SCOPE/STREAM") StreamName stream,
@@ -177,15 +191,14 @@ final class TransactionCommands {
         });
     }
 
-    @Command(name = "list", description = "Lists transactions that have ended, as far back as the server remembers.")
+    @Command(name = "list", description = "Lists the completed transactions that the server still retains.")
     static void list(
             @Mixin ServerOptions connection,
             @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
             @Option(
                             names = "--open",
-                            description =
-                                    "Lists those that have not ended. Prepared ones have an owner, and wait for it as long"
-                                            + " as it takes.")
+                            description = "Lists open transactions instead. Prepared transactions have an"
+                                    + " owner and never expire.")
                     boolean open)
             throws InterruptedException {
         connection.run(Subject.stream(stream), session -> {
@@ -198,14 +211,14 @@ final class TransactionCommands {
                                         .open()
                                         .map(TransactionCommands::row)
                                         .blockingIterable(),
-                                "no transaction of " + stream + " is open");
+                                "no open transactions in " + stream);
                 return;
             }
             List<OutputRow> rows =
                     session.administration().completedTransactions(stream).blockingGet().entrySet().stream()
                             .map(ended -> row(stream, ended.getKey(), ended.getValue()))
                             .toList();
-            session.printer().list(rows, "no transaction of " + stream + " has ended that the server remembers");
+            session.printer().list(rows, "no recently completed transactions in " + stream);
         });
     }
 

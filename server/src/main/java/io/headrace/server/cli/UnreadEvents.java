@@ -11,16 +11,16 @@ import io.headrace.client.StreamName;
 import io.headrace.codecs.name.SegmentName;
 import java.util.List;
 
-/** Looks at what a reader group has not read of a stream: how many events these are. */
+/** Counts the events in a stream that a reader group has not read. */
 final class UnreadEvents {
-    /** Events are counted in this many bytes of each segment; beyond that their number is estimated. */
+    /** Number of bytes scanned per segment. Beyond this limit, the event count is extrapolated. */
     private static final long COUNTED_BYTES = 1 << 20;
 
     /**
-     * What is left of one segment.
+     * The unread data in one segment.
      *
-     * @param segment its full name
-     * @param exact whether the events were counted
+     * @param segment the qualified segment name
+     * @param exact true if the events were counted, false if estimated
      */
     record OfSegment(String segment, long bytes, long events, boolean exact) {}
 
@@ -32,7 +32,7 @@ final class UnreadEvents {
         this.reader = client.reader(stream, Serializers.bytes());
     }
 
-    /** What is left, segment for segment. */
+    /** Returns the unread data per segment. */
     List<OfSegment> segments() {
         return lag.unread().stream().map(this::count).toList();
     }

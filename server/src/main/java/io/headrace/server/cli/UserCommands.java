@@ -20,21 +20,22 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code headrace user ...}. */
+/** Implements the {@code headrace user} commands. */
 @Command(
         name = "user",
-        description = "Changes who may use a server with --security on, and what he may do. Counts within two seconds.",
+        description = "Manages users and permissions for a server with --security on. Changes take effect within two"
+                + " seconds.",
         mixinStandardHelpOptions = true,
         addMethodSubcommands = false)
 final class UserCommands {
     private UserCommands() {}
 
-    /** Where the accounts are. */
+    /** Options that locate the accounts file. */
     static final class File extends CommonOptions {
         @Option(
                 names = "--accounts",
                 paramLabel = "FILE",
-                description = "The file of accounts (also: HEADRACE_ACCOUNTS). Default: ./data/security/accounts.")
+                description = "Accounts file (env: HEADRACE_ACCOUNTS). Default: ./data/security/accounts.")
         @Nullable
         String accounts;
 
@@ -54,14 +55,14 @@ final class UserCommands {
             try {
                 work.run(new AccountFile(path));
             } catch (IOException e) {
-                throw CommandException.failed(path + " cannot be changed: " + FileProblem.of(e));
+                throw CommandException.failed("cannot update " + path + ": " + FileProblem.of(e));
             } catch (IllegalArgumentException e) {
                 throw CommandException.failed(String.valueOf(e.getMessage()));
             }
         }
     }
 
-    @Command(name = "add", description = "Adds a user, who may do nothing yet. Asks for the password.")
+    @Command(name = "add", description = "Adds a user without permissions. Prompts for the password.")
     static void add(
             @Mixin File file,
             @Parameters(paramLabel = "USER") String user,
@@ -69,22 +70,26 @@ final class UserCommands {
                             names = "--password-file",
                             defaultValue = "",
                             paramLabel = "FILE",
-                            description = "Has it in its first line.")
+                            description = "File whose first line is the password.")
                     String password,
             @Option(
                             names = "--no-password",
-                            description = "He will log in with a certificate: see headrace user certificate.")
+                            description = "Creates a user for certificate authentication only. See headrace user"
+                                    + " certificate.")
                     boolean noPassword) {
         file.change(accounts -> accounts.add(
                 user,
-                noPassword ? AccountFile.randomPassword() : Identity.password(password, "Password of " + user + ": ")));
+                noPassword
+                        ? AccountFile.randomPassword()
+                        : Identity.password(password, "Password for " + user + ": ")));
         file.printer()
                 .done(
                         new OutputRow().with("user", user),
-                        "added " + user + "; next: headrace user grant " + user + " RESOURCE LEVEL");
+                        "added user " + user + "; grant permissions with: headrace user grant " + user
+                                + " RESOURCE LEVEL");
     }
 
-    @Command(name = "password", description = "Changes the password of a user.")
+    @Command(name = "password", description = "Changes a user's password.")
     static void password(
             @Mixin File file,
             @Parameters(paramLabel = "USER") String user,
@@ -92,65 +97,66 @@ final class UserCommands {
                             names = "--password-file",
                             defaultValue = "",
                             paramLabel = "FILE",
-                            description = "Has it in its first line.")
+                            description = "File whose first line is the password.")
                     String password) {
         file.change(accounts ->
-                accounts.changePassword(user, Identity.password(password, "New password of " + user + ": ")));
-        file.printer().done(new OutputRow().with("user", user), "changed the password of " + user);
+                accounts.changePassword(user, Identity.password(password, "New password for " + user + ": ")));
+        file.printer().done(new OutputRow().with("user", user), "changed password for " + user);
     }
 
     @Command(
             name = "certificate",
-            description = "Makes a certificate by which a user logs in without a password, for two years.")
+            description = "Creates a client certificate for passwordless authentication, valid for two years.")
     static void certificate(
             @Mixin File file,
             @Parameters(paramLabel = "USER") String user,
             @Option(
                             names = "--out",
                             paramLabel = "FILE",
-                            description = "Gets the certificate and its private key. Default: ./USER.pem.")
+                            description = "Output file for the certificate and private key. Default: ./USER.pem.")
                     @Nullable
                     Path out) {
         Path made = out == null ? Path.of(user + ".pem") : out;
         file.change(accounts -> {
             if (accounts.users().stream().noneMatch(known -> known.name().equals(user))) {
                 throw new IllegalArgumentException(
-                        "there is no user " + user + ": add him first, with headrace user add " + user);
+                        "user " + user + " does not exist; create it with: headrace user add " + user);
             }
             if (Files.exists(made)) {
                 throw new IllegalArgumentException(
-                        made + " exists already: remove it, or name another file with --out");
+                        made + " already exists; remove it, or choose another file with --out");
             }
             Certificates.ofUser(file.path().resolveSibling(""), user, made.toAbsolutePath());
         });
         file.printer()
                 .done(
                         new OutputRow().with("user", user).with("file", made),
-                        made + " is the certificate of " + user
-                                + " with its private key; he uses it with --certificate " + made
-                                + ". A server that runs accepts it within seconds");
+                        "created a certificate and private key for " + user + "; use them with --certificate " + made
+                                + " (a running server accepts the certificate within seconds)");
     }
 
-    @Command(name = "remove", description = "Removes a user. What he has open ends within seconds.")
+    @Command(name = "remove", description = "Removes a user. The user's connections are closed within seconds.")
     static void remove(@Mixin File file, @Parameters(paramLabel = "USER") String user) {
         file.change(accounts -> accounts.remove(user));
-        file.printer().done(new OutputRow().with("user", user), "removed " + user);
+        file.printer().done(new OutputRow().with("user", user), "removed user " + user);
     }
 
     @Command(
             name = "grant",
-            description =
-                    "Gives a user a permission, such as: headrace user grant anna prn::/scope:plant/stream:raw READ")
+            description = "Grants a permission to a user. Example: headrace user grant anna"
+                    + " prn::/scope:plant/stream:raw READ")
     static void grant(
             @Mixin File file,
             @Parameters(paramLabel = "USER") String user,
             @Parameters(
                             paramLabel = "RESOURCE",
-                            description =
-                                    "prn::/ for all scopes, prn::/scope:S, prn::/scope:S/stream:T, .../reader-group:G,"
-                                            + " .../key-value-table:K; * stands for anything.")
+                            description = "prn::/ for all scopes, prn::/scope:S, prn::/scope:S/stream:T,"
+                                    + " .../reader-group:G or .../key-value-table:K. Use * as a wildcard.")
                     String resource,
-            @Parameters(paramLabel = "LEVEL", description = "READ, or READ_UPDATE to change it as well.") Level level) {
+            @Parameters(
+                            paramLabel = "LEVEL",
+                            description = "READ for read-only access, or READ_UPDATE for read-write access.")
+                    Level level) {
         file.change(accounts -> accounts.grant(user, resource, level));
         file.printer()
                 .done(
@@ -158,45 +164,46 @@ final class UserCommands {
                                 .with("user", user)
                                 .with("resource", resource)
                                 .with("level", level),
-                        user + " has " + level + " on " + resource);
+                        "granted " + level + " on " + resource + " to " + user);
     }
 
-    @Command(name = "revoke", description = "Takes a permission back.")
+    @Command(name = "revoke", description = "Revokes a permission from a user.")
     static void revoke(
             @Mixin File file,
             @Parameters(paramLabel = "USER") String user,
-            @Parameters(paramLabel = "RESOURCE", description = "As it was granted.") String resource) {
+            @Parameters(paramLabel = "RESOURCE", description = "The resource, exactly as it was granted.")
+                    String resource) {
         file.change(accounts -> accounts.revoke(user, resource));
         file.printer()
                 .done(
                         new OutputRow().with("user", user).with("resource", resource),
-                        user + " no longer has a permission for " + resource);
+                        "revoked permission on " + resource + " from " + user);
     }
 
     @Command(
             name = "renew-key",
-            description =
-                    "Makes a new key for the tokens that clients take to segment stores. Those of the former key count until"
-                            + " they expire, so nobody notices; do not renew it twice within token-life.")
+            description = "Rotates the key that signs segment store tokens. Tokens signed with the previous"
+                    + " key remain valid until they expire, so clients are not affected. Do not rotate"
+                    + " twice within token-life.")
     static void renewKey(
             @Mixin CommonOptions common,
             @Option(
                             names = "--signing-keys",
                             defaultValue = "data/security/signing-keys",
                             paramLabel = "FILE",
-                            description = "The file of keys. Default: ./data/security/signing-keys.")
+                            description = "Signing keys file. Default: ./data/security/signing-keys.")
                     Path keys) {
         try {
             AccessControl.rotate(keys.toAbsolutePath());
         } catch (IOException e) {
-            throw CommandException.failed(keys + " cannot be changed: " + FileProblem.of(e));
+            throw CommandException.failed("cannot update " + keys + ": " + FileProblem.of(e));
         }
-        common.printer().done(new OutputRow().with("file", keys), "tokens are signed with a new key");
+        common.printer().done(new OutputRow().with("file", keys), "rotated the token signing key");
     }
 
     @Command(
             name = "list",
-            description = "Lists users and their permissions. For a resource the first one that fits counts.")
+            description = "Lists users and their permissions. The first permission that matches a resource applies.")
     static void list(@Mixin File file) {
         file.change(accounts -> {
             accounts.mistakes().forEach(mistake -> file.console().note("headrace: " + mistake));
@@ -207,7 +214,7 @@ final class UserCommands {
                                             .with("user", user.name())
                                             .with("permissions", user.grants().toString()))
                                     .toList(),
-                            "there are no users");
+                            "no users found");
         });
     }
 }

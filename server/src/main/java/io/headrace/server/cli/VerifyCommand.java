@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code headrace verify}. */
+/** Implements {@code headrace verify}. */
 final class VerifyCommand {
     private final HttpQueries http;
     private final Progress progress;
@@ -46,7 +46,8 @@ final class VerifyCommand {
             name = "verify",
             description = {
                 "Verifies the checksums of all chunks and checkpoints, on all nodes.",
-                "Exits with 1 if data is damaged and neither repaired nor skipped, or if a partition could not be checked."
+                "Exits with 1 if a damaged range is neither repaired nor skipped, or if a partition"
+                        + " could not be checked."
             })
     static void verify(@Mixin ServerOptions connection) throws InterruptedException {
         Printer printer = connection.printer();
@@ -137,7 +138,8 @@ final class VerifyCommand {
                 .sum();
         if (damagedBytes > listedBytes || ranges.stream().anyMatch(range -> !range.getBoolean("skipped"))) {
             throw CommandException.failed(
-                    "data is damaged; restore the chunks from a backup, or see headrace damage skip --help");
+                    "data is corrupt or missing; restore the chunks from a backup, or see headrace"
+                            + " damage skip --help");
         }
         if (lostFiles > 0) {
             throw CommandException.failed(

@@ -24,26 +24,30 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code headrace write}. */
+/** Implements {@code headrace write}. */
 final class WriteCommand {
     private WriteCommand() {}
 
     @Command(
             name = "write",
             description = {
-                "Writes each line of standard input or of files as an event.",
-                "Lines are read as fast as they become durable. Lines with the same routing key keep their order; without"
-                        + " one they may go to any segment.",
+                "Writes each line of the given files or standard input as an event.",
+                "Input is read as fast as events are acknowledged. Events with the same routing key"
+                        + " stay in order; events without a key may go to any segment.",
                 EventOptions.LINES
             })
     static void write(
             @Mixin ServerOptions connection,
             @Parameters(index = "0", paramLabel = "SCOPE/STREAM") StreamName stream,
-            @Parameters(index = "1..*", arity = "0..*", paramLabel = "FILE", description = "- is standard input.")
+            @Parameters(
+                            index = "1..*",
+                            arity = "0..*",
+                            paramLabel = "FILE",
+                            description = "Input files; use - for standard input.")
                     @Nullable
                     List<Path> files,
             @Mixin EventOptions options,
-            @Option(names = "--transaction", description = "Writes all events, or none if anything fails.")
+            @Option(names = "--transaction", description = "Writes all events atomically in one transaction.")
                     boolean transaction)
             throws InterruptedException {
         Subject subject = Subject.stream(stream);
@@ -56,7 +60,7 @@ final class WriteCommand {
                 write(session, subject, writer, input, options.keys.areGiven());
             }
             if (input.count() == 0) {
-                // No event was sent, so nothing has shown yet whether the stream exists.
+                // No event was sent, so check explicitly that the stream exists.
                 var unused =
                         session.client().administration().configuration(stream).blockingGet();
             }
@@ -72,7 +76,7 @@ final class WriteCommand {
 
     private static void writeAllOrNone(EventWriter<RoutingKeys.Keyed> writer, EventInput input) {
         try {
-            // Without keys all have the same one: their order is kept.
+            // Without a key option, all events share the empty key and therefore stay in order.
             writer.writeExactlyOnce(input.flow(), RoutingKeys.Keyed::key).blockingAwait();
         } catch (CommandException e) {
             throw CommandException.failed(e.getMessage() + "; nothing was written");
@@ -91,15 +95,14 @@ final class WriteCommand {
                     .blockingAwait();
         } catch (CommandException e) {
             throw CommandException.failed(
-                    e.getMessage() + "; before that, " + Units.events(durable.get()) + " written to " + subject.name());
+                    e.getMessage() + "; " + Units.events(durable.get()) + " already written to " + subject.name());
         } catch (HeadraceException e) {
             if (durable.get() == 0) {
                 throw e;
             }
-            throw CommandException.failed(
-                    Advice.on(e, session.client(), subject).getMessage() + "; "
-                            + Units.events(durable.get()) + " stored, and perhaps some of the "
-                            + Units.count(input.count() - durable.get()) + " that were on their way");
+            throw CommandException.failed(Advice.on(e, session.client(), subject)
+                            .getMessage() + "; " + Units.events(durable.get()) + " stored, "
+                    + Units.count(input.count() - durable.get()) + " in flight with unknown outcome");
         }
     }
 

@@ -33,8 +33,8 @@ import javax.net.ssl.HttpsURLConnection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes diagnostics of a server into one zip file, for whoever helps with it, without any data of its streams. A part that
- * cannot be had is replaced by the reason.
+ * Writes server diagnostics to a zip file for support purposes. The file contains no stream data. An entry that cannot
+ * be collected is replaced by the error message.
  */
 public final class Bundle {
     private static final int MILLIS = 30_000;
@@ -42,29 +42,29 @@ public final class Bundle {
     private static final int MOST_LOG_BYTES = 4 << 20;
 
     private static final String ABOUT = """
-            Diagnostics of a Headrace server. Nothing in here is from a stream or a table, but names of scopes and
-            streams may occur in logs and file names. Passwords, keys and tokens have been replaced by ***.
+            Headrace server diagnostics. This bundle contains no stream or table data, but scope and stream
+            names may appear in logs and file names. Passwords, keys and tokens have been replaced by ***.
 
-            settings.properties   as they are where this was made, with the same options
-            environment.txt       variables whose names begin with HEADRACE_
-            health.json           /health of the server
-            metrics.txt           /metrics of the server, all numbers
-            process.json          version, JVM and system of the server
-            threads.txt           stacks of all its threads
-            heap.txt              how full its heap is, and of what
-            here.json             version, JVM and system of the program that made this
-            doctor.txt            what headrace doctor finds
+            settings.properties   settings as resolved by the command that created this bundle
+            environment.txt       environment variables starting with HEADRACE_
+            health.json           response from /health
+            metrics.txt           response from /metrics
+            process.json          server version, JVM and operating system
+            threads.txt           thread dump
+            heap.txt              heap usage and class histogram
+            here.json             CLI version, JVM and operating system
+            doctor.txt            output of headrace doctor
             data-directory.txt    names and sizes of the files in the data directory
-            server.log            end of the log, if --log named its file
+            server.log            tail of the server log, if --log was specified
             """;
 
     /**
-     * Where to look.
+     * The sources of the diagnostics.
      *
-     * @param controller of the server
-     * @param http its HTTP port
-     * @param log file to which its standard error goes; null if that is not known
-     * @param login to the server; empty if it does not encrypt
+     * @param controller the controller address
+     * @param http the HTTP address
+     * @param log the file that receives the server's standard error, or null if unknown
+     * @param login the credentials, or empty if the server does not use TLS
      */
     public record Sources(
             Endpoint controller, Endpoint http, @Nullable Path log, Optional<CommandLogin> login) {}
@@ -80,7 +80,7 @@ public final class Bundle {
     private final Sources sources;
     private final List<String> missing = new ArrayList<>();
 
-    /** @param version of this program */
+    /** @param version the CLI version */
     public Bundle(String version, Settings settings, Map<String, String> environment, Sources sources) {
         this.version = version;
         this.settings = settings;
@@ -89,10 +89,10 @@ public final class Bundle {
     }
 
     /**
-     * Writes it into a new file.
+     * Writes the bundle to a new file.
      *
-     * @return what is not in it, and why
-     * @throws IOException if the file is there, or cannot be written
+     * @return the omitted entries, each with the reason
+     * @throws IOException if the file already exists or cannot be written
      */
     public List<String> write(Path file) throws IOException, InterruptedException {
         try (OutputStream out = create(file);
@@ -106,7 +106,7 @@ public final class Bundle {
             put(zip, "threads.txt", () -> get("/debug/threads"));
             put(zip, "heap.txt", () -> get("/debug/heap"));
             put(zip, "here.json", () -> Diagnosis.process(version).encodePrettily() + "\n");
-            // If a server answers, the doctor examines that one; if not, why none can start here.
+            // Check the running server if it responds; otherwise check whether a server could start on this machine.
             Optional<Endpoint> examined = answers ? Optional.of(sources.controller) : Optional.empty();
             put(
                     zip,
@@ -128,11 +128,11 @@ public final class Bundle {
                     Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))));
         } catch (FileAlreadyExistsException e) {
-            throw new IOException("there is a file " + file + " already", e);
+            throw new IOException("file " + file + " already exists", e);
         }
     }
 
-    /** Adds a file. If its text cannot be had, adds one with the reason instead and returns false. */
+    /** Adds a zip entry. If its content cannot be collected, adds an entry with the error instead and returns false. */
     private boolean put(ZipOutputStream zip, String name, Part part) throws IOException, InterruptedException {
         String text;
         boolean isThere = true;
@@ -140,7 +140,7 @@ public final class Bundle {
             text = part.text();
         } catch (NoSuchFileException e) {
             isThere = false;
-            text = "there is no " + e.getMessage();
+            text = e.getMessage() + " does not exist";
         } catch (IOException | RuntimeException e) {
             isThere = false;
             text = Secrets.masked(String.valueOf(e.getMessage()));
@@ -179,16 +179,16 @@ public final class Bundle {
             connection.setConnectTimeout(MILLIS);
             connection.setReadTimeout(MILLIS);
             int status = connection.getResponseCode();
-            // A server that is not ready answers with 503, and all that it knows.
+            // A server that is not ready responds with 503 but still includes the full health report.
             boolean isAnswer = status == 200 || (status == 503 && path.equals("/health"));
             InputStream body = status < 400 ? connection.getInputStream() : connection.getErrorStream();
             String text = body == null ? "" : new String(body.readNBytes(MOST_BYTES), StandardCharsets.UTF_8);
             if (!isAnswer) {
-                throw new IOException(uri + " answers " + status + ": " + text);
+                throw new IOException(uri + " returned HTTP " + status + ": " + text);
             }
             return Secrets.masked(text);
         } catch (IOException e) {
-            throw new IOException("nothing comes from " + uri + " (" + e.getMessage() + ")", e);
+            throw new IOException("cannot fetch " + uri + " (" + e.getMessage() + ")", e);
         }
     }
 
@@ -203,7 +203,9 @@ public final class Bundle {
 
     private String log() throws IOException {
         if (sources.log == null) {
-            throw new IOException("the log goes to standard error of the server: say with --log FILE where that went");
+            throw new IOException(
+                    "no log file specified; use --log FILE with the file that receives the server's standard"
+                            + " error");
         }
         try (RandomAccessFile file = new RandomAccessFile(sources.log.toFile(), "r")) {
             int bytes = (int) Math.min(MOST_LOG_BYTES, file.length());

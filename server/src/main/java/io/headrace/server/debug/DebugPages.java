@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * {@code /debug/process}, {@code /debug/threads} and {@code /debug/heap}: diagnostics of the JVM, for programs on this
- * machine but not for web pages. One request at a time, because some of them pause the JVM. Runs on the event loop of the
- * HTTP port.
+ * Serves JVM diagnostics at {@code /debug/process}, {@code /debug/threads} and {@code /debug/heap} to local,
+ * non-browser clients. Handles one request at a time because some diagnostics pause the JVM. Runs on the HTTP
+ * listener's event loop.
  */
 public final class DebugPages {
     private static final List<String> FOR_OTHERS =
@@ -43,9 +43,10 @@ public final class DebugPages {
     private void serve(Router router, String name, String type, Supplier<String> text) {
         router.get("/debug/" + name).handler(context -> {
             if (!isLocal(context.request())) {
-                HttpAnswers.problem(context.request(), 403, "this is answered to programs on the same machine only");
+                HttpAnswers.problem(
+                        context.request(), 403, "debug endpoints are available only to local, non-browser clients");
             } else if (isBusy) {
-                HttpAnswers.problem(context.request(), 503, "somebody else asks right now: try again in a moment");
+                HttpAnswers.problem(context.request(), 503, "another debug request is in progress; retry shortly");
             } else {
                 answer(context, type, text);
             }
@@ -64,8 +65,8 @@ public final class DebugPages {
     }
 
     /**
-     * Whether a program on this machine asks. Not a web page: for those every browser sends one of the first two headers.
-     * And not a proxy on behalf of somebody else, as the others tell.
+     * Returns whether the request comes directly from a local program. Browsers and proxies are recognized by the
+     * headers in {@link #FOR_OTHERS}: every browser sends one of the first two, and proxies send the others.
      */
     private static boolean isLocal(HttpServerRequest request) {
         SocketAddress peer = request.remoteAddress();

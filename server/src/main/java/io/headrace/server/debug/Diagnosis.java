@@ -12,13 +12,13 @@ import java.util.stream.Collectors;
 import javax.management.JMException;
 import javax.management.ObjectName;
 
-/** Describes this process, its threads and its heap, for people. Each method may take a moment. */
+/** Produces human-readable diagnostics for this process, its threads and its heap. Methods may block briefly. */
 final class Diagnosis {
     private static final int CLASSES = 100;
 
     private Diagnosis() {}
 
-    /** The process, its JVM and the system. */
+    /** Returns information about the process, the JVM and the operating system. */
     static JsonObject process(String version) {
         RuntimeMXBean runtime = ManagementFactory.getRuntimeMXBean();
         var memory = ManagementFactory.getMemoryMXBean();
@@ -58,12 +58,15 @@ final class Diagnosis {
                 .put("maxBytes", usage.getMax());
     }
 
-    /** The stacks of all threads. */
+    /** Returns a thread dump. */
     static String threads() {
         return ask("threadPrint", List.of("-l"));
     }
 
-    /** How full the heap is, and which classes take most of it. Garbage is included, since this triggers no collection. */
+    /**
+     * Returns heap usage and a histogram of the largest classes. Includes unreachable objects because no garbage
+     * collection is triggered.
+     */
     static String heap() {
         String histogram = ask("gcClassHistogram", List.of("-all"));
         return ask("gcHeapInfo", List.of()) + "\n"
@@ -71,7 +74,7 @@ final class Diagnosis {
                 + histogram.lines().skip(CLASSES).reduce("", (before, line) -> line) + "\n";
     }
 
-    /** The answer of a {@code jcmd} command. */
+    /** Runs a {@code jcmd} diagnostic command and returns its output. */
     private static String ask(String command, List<String> arguments) {
         try {
             Object answer = ManagementFactory.getPlatformMBeanServer()
@@ -82,7 +85,7 @@ final class Diagnosis {
                             arguments.isEmpty() ? new String[0] : new String[] {String[].class.getName()});
             return String.valueOf(answer);
         } catch (JMException e) {
-            return "this JVM does not provide it: " + e.getMessage() + "\n";
+            return "not supported by this JVM: " + e.getMessage() + "\n";
         }
     }
 }

@@ -10,7 +10,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Names, sizes and times of the files below a directory. Files that disappear meanwhile are left out. */
+/** Recursively lists file names, sizes and modification times. Skips files that are deleted during the scan. */
 final class DirectoryListing {
     private static final int MOST_FILES = 10_000;
 
@@ -28,12 +28,12 @@ final class DirectoryListing {
         listing.walk();
         return String.format(
                 Locale.ROOT,
-                "%s: %d files, %d bytes; %d bytes are free on its disk%s%n%n%s",
+                "%s: %d files, %d bytes; %d bytes free on disk%s%n%n%s",
                 root,
                 listing.files,
                 listing.bytes,
                 Files.getFileStore(root).getUsableSpace(),
-                listing.files > MOST_FILES ? "; the first " + MOST_FILES + " files are listed" : "",
+                listing.files > MOST_FILES ? "; showing the first " + MOST_FILES + " files" : "",
                 listing.lines);
     }
 

@@ -16,8 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Answers {@code GET /v1/doctor} with what {@code headrace doctor} finds about the machine, the disk and the cluster of this server. An
- * examination writes to the disk and calls other processes, so all who ask within ten seconds get the same one. On one event loop.
+ * Serves {@code GET /v1/doctor} with the {@code headrace doctor} findings for this server's machine, disk and cluster.
+ * The checks write to disk and contact other processes, so results are cached for ten seconds. Confined to one event
+ * loop.
  */
 public final class DoctorRoute {
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -25,7 +26,7 @@ public final class DoctorRoute {
     private final Vertx vertx;
     private final Doctor doctor;
     private final Supplier<List<ReportedProblem>> problems;
-    private Future<JsonObject> latest = Future.failedFuture("nobody has asked yet");
+    private Future<JsonObject> latest = Future.failedFuture("checks have not run yet");
     private long askedNanos;
 
     private DoctorRoute(Vertx vertx, Settings settings, Supplier<List<ReportedProblem>> problems) {

@@ -1,10 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Diagnostics for a server that misbehaves: {@code /debug} on the HTTP port says what its JVM does, and {@code headrace
- * debug bundle} puts that and everything else that is known into one file. The former runs on worker threads of the server,
- * the latter on the main thread of a process of its own, and blocks. Neither ever shows what is in streams and tables, nor
- * a secret.
+ * Troubleshooting support. The {@code /debug} HTTP endpoints expose JVM diagnostics and run on the server's worker
+ * threads. {@code headrace debug bundle} collects these and other diagnostics into one file; it blocks the main thread
+ * of a separate process. Neither exposes stream data, table data or secrets.
  */
 @NullMarked
 package io.headrace.server.debug;

@@ -30,21 +30,22 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The demonstration: creates a stream of four segments, writes the {@linkplain WikipediaEdits data set} into it with the
- * wiki as routing key, reads everything back and checks it.
+ * Creates a stream with four segments, writes the {@linkplain WikipediaEdits data set} to it with the wiki as routing
+ * key, then reads all events back and verifies them.
  */
 public final class Demo {
     public static final String ABOUT =
-            "Streams a day of Wikipedia's edits into a server and back, and checks that none is lost or out of order.";
+            "Writes a day of Wikipedia edits to a server, reads them back, and verifies that none are"
+                    + " lost or reordered.";
 
-    /** The scope of its stream. */
+    /** The scope of the demo stream. */
     public static final String SCOPE = "demo";
 
     private static final int SEGMENTS = 4;
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final int CONNECT_MILLIS = 10_000;
 
-    /** Edits that may be under way: enough to fill the blocks of all segments. */
+    /** Maximum number of in-flight edits, enough to fill the append blocks of all segments. */
     private static final int IN_FLIGHT = 4000;
 
     private final HeadraceClient client;
@@ -62,10 +63,10 @@ public final class Demo {
     }
 
     /**
-     * Runs the demonstration against a server and tells {@code out} about it. Blocks.
+     * Runs the demo against a server and prints the results to {@code out}. Blocks until done.
      *
-     * @return whether everything came back, in order
-     * @throws CommandException if it could not be carried out
+     * @return whether all events were read back in order
+     * @throws CommandException if the demo cannot be run
      */
     public static boolean run(Endpoint controller, PrintStream out) {
         List<Edit> edits = WikipediaEdits.all();
@@ -73,10 +74,10 @@ public final class Demo {
     }
 
     /**
-     * The same, with data of the caller's.
+     * Runs the demo with the given data.
      *
-     * @param edits what has to come back
-     * @param sent what is sent; differs from {@code edits} only in tests, which see that the difference is found
+     * @param edits the edits expected to be read back
+     * @param sent the edits to write; differs from {@code edits} only in tests of mismatch detection
      */
     static boolean run(Endpoint controller, PrintStream out, List<Edit> edits, List<Edit> sent) {
         checkPresent(controller);
@@ -90,13 +91,13 @@ public final class Demo {
         }
     }
 
-    /** Reports a missing controller at once; the client would retry until its deadline. */
+    /** Fails fast if the controller is unreachable, because the client would retry until its deadline. */
     private static void checkPresent(Endpoint controller) {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(controller.host(), controller.port()), CONNECT_MILLIS);
         } catch (IOException e) {
-            throw CommandException.failed("no controller answers at " + controller + " (" + e.getMessage()
-                    + "): start one with ./headrace standalone, or leave --controller out");
+            throw CommandException.failed("cannot connect to controller " + controller + " (" + e.getMessage()
+                    + "); start a server with ./headrace standalone, or omit --controller");
         }
     }
 
@@ -104,8 +105,8 @@ public final class Demo {
         Edit first = edits.get(0);
         out.printf(
                 Locale.ROOT,
-                "%nA day of Wikipedia: %,d edits of %,d wikis on %s, from %s to %s UTC%n"
-                        + "(the sample that Apache Druid %s publishes with its tests)%n%n",
+                "%nA day of Wikipedia: %,d edits in %,d wikis on %s, from %s to %s UTC%n(sample data"
+                        + " from the Apache Druid %s tests)%n%n",
                 edits.size(),
                 edits.stream().map(Edit::wiki).distinct().count(),
                 first.time().substring(0, 10),
@@ -120,7 +121,7 @@ public final class Demo {
         admin.createStream(stream, StreamConfiguration.fixed(SEGMENTS))
                 .ignoreElement()
                 .blockingAwait();
-        out.printf(Locale.ROOT, "  stream   %s, %d segments, routing key: the wiki%n", stream, SEGMENTS);
+        out.printf(Locale.ROOT, "  stream   %s, %d segments, routing key: wiki%n", stream, SEGMENTS);
         write();
         return report(read(admin));
     }
@@ -141,7 +142,7 @@ public final class Demo {
                 nanos));
         out.printf(
                 Locale.ROOT,
-                "           each edit synced to disk before it was acknowledged: %.1f ms (median), %.1f ms (slowest)%n",
+                "           write latency, including sync to disk: %.1f ms (median), %.1f ms (max)%n",
                 latencies.get(latencies.size() / 2) / 1e6,
                 latencies.get(latencies.size() - 1) / 1e6);
     }
@@ -153,7 +154,7 @@ public final class Demo {
         });
     }
 
-    /** What is in each segment. */
+    /** Reads all events and groups them by segment. */
     private Collection<List<String>> read(Administration admin) {
         long start = System.nanoTime();
         TreeMap<String, List<String>> segments = new TreeMap<>();
@@ -184,11 +185,11 @@ public final class Demo {
         segments.forEach(events -> events.forEach(check::read));
         List<String> problems = check.problems();
         if (!problems.isEmpty()) {
-            out.println("FAILED: what was read is not what was to be stored");
+            out.println("FAILED: the events read do not match the expected events");
             problems.forEach(problem -> out.println("  " + problem));
             return false;
         }
-        out.printf("Every edit came back once, and for each wiki in the order in which it was made.%n");
+        out.printf("Every edit was read exactly once, in the original order for each wiki.%n");
         out.print(EditFacts.of(check.edits()));
         return true;
     }

@@ -10,11 +10,11 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Statistics of the edits. */
+/** Computes summary statistics for Wikipedia edits. */
 final class EditFacts {
     private EditFacts() {}
 
-    /** A few lines of text about at least one edit. */
+    /** Returns a multi-line summary of the edits, which must not be empty. */
     static String of(Collection<Edit> edits) {
         Map.Entry<String, Long> wiki = mostFrequent(edits, Edit::wiki);
         Map.Entry<String, Long> page = mostFrequent(edits, edit -> edit.page() + " in " + edit.wiki());
@@ -22,10 +22,8 @@ final class EditFacts {
         long robots = edits.stream().filter(Edit::robot).count();
         return String.format(
                 Locale.ROOT,
-                "  busiest wiki    %s: %,d edits%n"
-                        + "  busiest page    %s: %,d edits%n"
-                        + "  busiest minute  %s: %,d edits%n"
-                        + "  robots          made %,d edits, %.0f %% of all%n"
+                "  busiest wiki    %s: %,d edits%n" + "  busiest page    %s: %,d edits%n"
+                        + "  busiest minute  %s: %,d edits%n" + "  bots            %,d edits, %.0f %% of total%n"
                         + "  text            %,d bytes added, %,d removed%n",
                 wiki.getKey(),
                 wiki.getValue(),

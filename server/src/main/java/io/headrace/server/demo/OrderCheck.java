@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 
-/** Compares what was read with what was to be stored: every event of each key, once, in order. */
+/** Verifies that every expected event is read exactly once and in order per routing key. */
 final class OrderCheck {
     private static final int REPORTED = 5;
 
@@ -46,16 +46,19 @@ final class OrderCheck {
         }
     }
 
-    /** The edits among what was read. */
+    /** Returns the valid edits read so far. */
     List<Edit> edits() {
         return read;
     }
 
-    /** What is wrong, after everything has been read: the first few, and how many there are. Empty if all is well. */
+    /**
+     * Returns the first few problems and a count of the rest, or an empty list if there are none. Call after all events
+     * have been read.
+     */
     List<String> problems() {
         List<String> all = new ArrayList<>(problems);
         if (wrong > problems.size()) {
-            all.add("and " + (wrong - problems.size()) + " more like these");
+            all.add("and " + (wrong - problems.size()) + " more");
         }
         int missing = expected.values().stream().mapToInt(Queue::size).sum();
         if (missing > 0) {

@@ -14,25 +14,25 @@ import java.util.Properties;
 import java.util.zip.GZIPInputStream;
 
 /**
- * The data set of the demonstration: edits of Wikipedia in all its languages on one day in 2015, as they were announced
- * on its public channels. Apache Druid publishes the sample with its tests, in a jar on this program's class path. About
- * forty thousand JSON objects, in order of time, skewed as real data is: one wiki in fifty has a third of them.
+ * The demo data set: Wikipedia edits in all languages from one day in 2015, as published on Wikipedia's public
+ * channels. The sample comes from an Apache Druid test jar on the class path. It contains about 40,000 JSON objects in
+ * chronological order and is realistically skewed: one of about 50 wikis accounts for a third of the edits.
  */
 final class WikipediaEdits {
     private static final String DATA = "/wikipedia/wikiticker-2015-09-12-sampled.json.gz";
     private static final String PUBLISHED_WITH = "/META-INF/maven/org.apache.druid/druid-processing/pom.properties";
 
     /**
-     * One edit.
+     * A single edit.
      *
-     * @param wiki such as {@code en.wikipedia}; the routing key
-     * @param time in UTC, such as {@code 2015-09-12T00:46:58.771Z}
-     * @param added bytes by which the page grew, or 0
-     * @param deleted bytes by which the page shrank, or 0
-     * @param json the event, as it was published
+     * @param wiki the wiki name, such as {@code en.wikipedia}, used as the routing key
+     * @param time the UTC timestamp, such as {@code 2015-09-12T00:46:58.771Z}
+     * @param added the number of bytes added to the page, or 0
+     * @param deleted the number of bytes removed from the page, or 0
+     * @param json the original event
      */
     record Edit(String wiki, String time, String page, boolean robot, long added, long deleted, String json) {
-        /** @throws IllegalArgumentException if this is no edit */
+        /** @throws IllegalArgumentException if the JSON is not a valid edit */
         static Edit parse(String json) {
             try {
                 JsonObject edit = new JsonObject(json);
@@ -45,31 +45,31 @@ final class WikipediaEdits {
                         edit.getLong("deleted"),
                         json);
             } catch (DecodeException | ClassCastException | NullPointerException e) {
-                throw new IllegalArgumentException("not an edit: " + json, e);
+                throw new IllegalArgumentException("invalid edit: " + json, e);
             }
         }
     }
 
     private WikipediaEdits() {}
 
-    /** All edits, in the order in which they were made. */
+    /** Returns all edits in chronological order. */
     static List<Edit> all() {
         try (InputStream data = open(DATA);
                 BufferedReader lines =
                         new BufferedReader(new InputStreamReader(new GZIPInputStream(data), StandardCharsets.UTF_8))) {
             return lines.lines().map(Edit::parse).toList();
         } catch (IOException e) {
-            throw CommandException.failed("the data of the demo cannot be read: " + e.getMessage());
+            throw CommandException.failed("cannot read the demo data: " + e.getMessage());
         }
     }
 
-    /** Version of Druid with which this sample was published. */
+    /** Returns the Druid version that provides the sample. */
     static String version() {
         Properties properties = new Properties();
         try (InputStream text = open(PUBLISHED_WITH)) {
             properties.load(text);
         } catch (IOException e) {
-            throw CommandException.failed("the data of the demo cannot be read: " + e.getMessage());
+            throw CommandException.failed("cannot read the demo data: " + e.getMessage());
         }
         return properties.getProperty("version", "");
     }
@@ -77,7 +77,7 @@ final class WikipediaEdits {
     private static InputStream open(String resource) {
         InputStream stream = WikipediaEdits.class.getResourceAsStream(resource);
         if (stream == null) {
-            throw CommandException.failed(resource + " is not on the class path: is a jar missing in lib/?");
+            throw CommandException.failed(resource + " is not on the class path; check lib/ for a missing jar");
         }
         return stream;
     }

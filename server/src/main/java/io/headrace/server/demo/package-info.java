@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The demonstration: streams a public data set into a server and back through the real sockets, and checks every record.
- * It is a program of the reactive client as anybody could write it, runs on the caller's thread, and must never touch the
- * server's data other than through that client.
+ * The demo, which writes a public data set to a server over real sockets, reads it back and verifies every event. It is
+ * an ordinary application of the reactive client, runs on the caller's thread, and must access server data only through
+ * that client.
  */
 @NullMarked
 package io.headrace.server.demo;

@@ -19,7 +19,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
-/** Checks the certificates that a server is given. Those that it makes by itself it also renews. */
+/**
+ * Checks user-supplied certificates. Generated certificates are skipped because the server renews them automatically.
+ */
 final class CertificateChecks {
     private static final Duration SOON = Duration.ofDays(14);
 
@@ -33,7 +35,7 @@ final class CertificateChecks {
         try {
             exposure = Exposure.of(settings);
         } catch (StartException e) {
-            return; // ListenChecks reports it
+            return; // Reported by ListenChecks.
         }
         for (Setting<Optional<Path>> setting : List.of(Settings.TLS_CERTIFICATE, Settings.CLUSTER_CERTIFICATE)) {
             List<String> hosts =
@@ -43,7 +45,7 @@ final class CertificateChecks {
                             .stream()
                             .filter(listener ->
                                     certificateOf(listener, settings).equals(setting))
-                            // Who advertises another address for HTTP has a proxy there, with a certificate of its own.
+                            // A separately advertised HTTP address implies a proxy with its own certificate.
                             .filter(listener -> !listener.equals(Settings.ADVERTISED_HTTP)
                                     || settings.get(listener).isEmpty())
                             .map(listener -> exposure.of(listener, 0).host())
@@ -65,12 +67,12 @@ final class CertificateChecks {
         try {
             certificate = Pem.certificates(Files.readAllBytes(file)).stream()
                     .findFirst()
-                    .orElseThrow(() -> new IOException("it is empty"));
+                    .orElseThrow(() -> new IOException("no certificate found"));
         } catch (IOException e) {
             to.problem(
                     check,
-                    file + " cannot be used: " + FileProblem.of(e),
-                    "name a certificate in PEM that this user may read");
+                    "cannot load " + file + ": " + FileProblem.of(e),
+                    "specify a PEM certificate that the current user can read");
             return;
         }
         CertificateNames names = CertificateNames.of(certificate);
@@ -79,16 +81,19 @@ final class CertificateChecks {
         if (!missing.isEmpty()) {
             to.problem(
                     check,
-                    file + " is for " + names + ", but others are sent to " + String.join(" and ", missing)
-                            + ", and will refuse it there",
-                    "get a certificate with that name, or advertise one that it has with --"
+                    file + " is valid for " + names + ", but the server advertises " + String.join(" and ", missing)
+                            + ", so peers will reject it",
+                    "use a certificate that covers the advertised host, or advertise a matching host" + " with --"
                             + Settings.ADVERTISED_HOST.name());
         } else if (now.isAfter(end)) {
-            to.problem(check, file + " has expired at " + end, "replace it: no restart is needed");
+            to.problem(check, file + " expired at " + end, "replace the certificate; no restart is required");
         } else if (now.plus(SOON).isAfter(end)) {
-            to.warning(check, file + " expires at " + end, "replace it before: no restart is needed");
+            to.warning(
+                    check,
+                    file + " expires at " + end,
+                    "replace the certificate before it expires; no restart is required");
         } else {
-            to.ok(check, "for " + names + ", until " + end);
+            to.ok(check, "valid for " + names + " until " + end);
         }
     }
 }

@@ -14,9 +14,9 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 
-/** Checks what a client on this machine meets, from the controller that it is given to the stores that it is sent to. */
+/** Checks that a client on this machine can reach the given controller and the segment stores that it advertises. */
 final class ClientChecks {
-    /** Number of names whose store is asked for. Unless a cluster is very large, some fall into each of its partitions. */
+    /** Number of segment names to look up, enough to cover every partition unless the cluster is very large. */
     private static final int SEGMENTS = 256;
 
     private ClientChecks() {}
@@ -27,12 +27,12 @@ final class ClientChecks {
             to.problem(
                     "controller",
                     "cannot connect to " + controller + ": " + failure.get(),
-                    "start the server, correct --controller, or open that port in the firewalls in between");
+                    "start the server, correct --controller, or open the port in the firewall");
             return;
         }
         try (ControllerCalls calls = new ControllerCalls(controller, login)) {
             List<Endpoint> controllers = calls.controllers();
-            to.ok("controller", controller + " answers");
+            to.ok("controller", controller + " is reachable");
             controllers.forEach(listed -> listed(controller, listed, to));
             Set<String> stores = new TreeSet<>();
             for (int i = 0; i < SEGMENTS; i++) {
@@ -42,33 +42,40 @@ final class ClientChecks {
         } catch (ExecutionException | TimeoutException e) {
             to.problem(
                     "controller",
-                    controller + " does not answer as a controller does: "
-                            + (e instanceof TimeoutException ? "no answer in time" : String.valueOf(e.getCause())),
-                    "is that the --" + Settings.CONTROLLER_PORT.name()
-                            + " of the server? With access control it wants --trust and"
-                            + " an administrator as --user. Its log says what it makes of this");
+                    "controller request to " + controller + " failed: "
+                            + (e instanceof TimeoutException ? "timed out" : String.valueOf(e.getCause())),
+                    "check that this is the server's --" + Settings.CONTROLLER_PORT.name()
+                            + "; with access control, pass --trust and an administrator as --user; see the server"
+                            + " log for details");
         }
     }
 
-    /** Asks a controller for the problems that its server or cluster reports. */
+    /** Fetches the problems reported by a controller's server or cluster. */
     static void health(Endpoint controller, Optional<CommandLogin> login, Findings to) throws InterruptedException {
         try (ControllerCalls calls = new ControllerCalls(controller, login)) {
             to.reported(calls.problems());
         } catch (ExecutionException | TimeoutException e) {
             if (e.getCause() instanceof InvalidStatusException status
                     && status.actualStatus() == GrpcStatus.UNIMPLEMENTED) {
-                to.warning("health", "this server is too old to list its problems", "read its /health");
+                to.warning(
+                        "health",
+                        "this server version does not support listing problems",
+                        "check the server's /health endpoint");
             } else if (to.isHealthy()) {
                 to.problem(
                         "health",
                         "cannot list the problems of " + controller + ": "
                                 + Objects.requireNonNullElse(e.getCause(), e),
-                        "read its /health; with access control, pass an administrator as --user");
+                        "check the server's /health endpoint; with access control, pass an"
+                                + " administrator as --user");
             }
         }
     }
 
-    /** Clients that know several controllers ask for this list and use it from then on. */
+    /**
+     * Checks an entry of the controller list. Clients configured with several controllers fetch this list and then use
+     * its addresses.
+     */
     private static void listed(Endpoint asked, Endpoint listed, Findings to) {
         if (listed.port() != 0 && !listed.equals(asked)) {
             told("listed controller", asked, listed, Probe.connect(listed), Settings.ADVERTISED_CONTROLLER.name(), to);
@@ -81,21 +88,21 @@ final class ClientChecks {
 
     static void told(
             String check, Endpoint controller, Endpoint told, Optional<String> failure, String setting, Findings to) {
-        String correct = "correct --" + setting + " or --" + Settings.ADVERTISED_HOST.name() + " of that server";
+        String correct = "correct --" + setting + " or --" + Settings.ADVERTISED_HOST.name() + " on the server";
         if (Probe.isLocal(told.host()) && !Probe.isLocal(controller.host())) {
             to.problem(
                     check,
-                    "clients are sent to " + told + ", which is their own machine, wherever they are",
-                    correct + ": its ports listen on an address that others cannot reach, or it says so");
+                    "the server advertises " + told + ", a local address that remote clients cannot reach",
+                    correct + "; it must listen on and advertise an externally reachable address");
         } else if (failure.isPresent()) {
             to.problem(
                     check,
-                    "clients are sent to " + told + ", and from here that fails: " + failure.get(),
-                    correct + ", or open that port in the firewalls in between");
+                    "advertised address " + told + " is unreachable: " + failure.get(),
+                    correct + ", or open the port in the firewall");
         } else if (Probe.isLocal(told.host())) {
-            to.ok(check, told + " answers; only programs on this machine can use it");
+            to.ok(check, told + " is reachable, but only from this machine");
         } else {
-            to.ok(check, told + " answers");
+            to.ok(check, told + " is reachable");
         }
     }
 }

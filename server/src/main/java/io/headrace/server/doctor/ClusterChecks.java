@@ -29,7 +29,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 
-/** Checks a cluster as it is seen from this machine. */
+/** Checks a cluster from this machine. */
 final class ClusterChecks {
     private static final int CONNECT_MILLIS = 5_000;
 
@@ -48,7 +48,7 @@ final class ClusterChecks {
         storage(hasNodes, to);
     }
 
-    /** Returns whether it has nodes that live. */
+    /** Checks the cluster state and returns whether there are live nodes. */
     private boolean cluster(String zooKeeper, List<String> reachable, Findings to) throws InterruptedException {
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_MILLIS)) {
             for (String server : reachable) {
@@ -60,10 +60,10 @@ final class ClusterChecks {
             bookies(admin.bookies(), quorums(used, to), to);
             missing(admin.missingBookies(), facts.isEmpty() ? Set.of() : holdingLedgers(zooKeeper, to), to);
             if (facts.isEmpty()) {
-                to.ok("cluster", "there is none yet: the first node makes it");
+                to.ok("cluster", "not initialized yet; the first node creates the cluster");
                 return false;
             }
-            to.ok("cluster", "it is " + facts.get().id());
+            to.ok("cluster", "ID " + facts.get().id());
             partitions(Settings.SEGMENTS_PARTITIONS, facts.get().segmentsPartitions(), to);
             partitions(Settings.STREAMS_PARTITIONS, facts.get().streamsPartitions(), to);
             Map<String, NodeInfo> nodes = new TreeMap<>(admin.view().nodes());
@@ -74,29 +74,29 @@ final class ClusterChecks {
             to.reported(ClusterProblems.collect(admin));
             return !nodes.isEmpty();
         } catch (ClusterException e) {
-            to.problem("ZooKeeper", String.valueOf(e.getMessage()), "look at its log");
+            to.problem("ZooKeeper", String.valueOf(e.getMessage()), "check the ZooKeeper log");
             return false;
         }
     }
 
     /**
-     * Checks that long-term storage is named and readable. If nodes run, a missing name is only a warning: it is
-     * needed to start another node, but not to examine the cluster.
+     * Checks that long-term storage is configured and readable. If nodes are running, a missing setting is only a
+     * warning, because it is required to start a node but not to inspect the cluster.
      */
     void storage(boolean hasNodes, Findings to) {
         String check = StorageCheck.NAME;
-        String advice = "name one that all nodes share with --" + Settings.TIER2.name();
+        String advice = "configure storage shared by all nodes with --" + Settings.TIER2.name();
         URI tier = settings.get(Settings.TIER2).orElse(Settings.NO_TIER2);
         if (!tier.equals(Settings.NO_TIER2)) {
             StorageCheck.run(tier, clusterId, to);
         } else if (hasNodes) {
-            to.warning(check, "none is named, and a node that is to be started needs it", advice);
+            to.warning(check, "not configured, but required to start a node", advice);
         } else {
-            to.problem(check, "none is named", advice);
+            to.problem(check, "not configured", advice);
         }
     }
 
-    /** Returns those of the servers whose ports are open. */
+    /** Returns the ZooKeeper servers that accept connections. */
     private static List<String> reachable(String servers, Findings to) {
         List<String> reachable = new ArrayList<>();
         for (String server : servers.split(",", -1)) {
@@ -110,8 +110,8 @@ final class ClusterChecks {
             if (failure.isPresent()) {
                 to.problem(
                         "ZooKeeper",
-                        server + " cannot be reached: " + failure.get(),
-                        "start it, or correct --" + Settings.ZOOKEEPER.name());
+                        server + " is unreachable: " + failure.get(),
+                        "start the server, or correct --" + Settings.ZOOKEEPER.name());
             } else {
                 reachable.add(address);
             }
@@ -119,16 +119,17 @@ final class ClusterChecks {
         return reachable;
     }
 
-    /** A server's port is also open while it has not joined the others, but then it gives no session. */
+    /** Checks that a server has joined the quorum. Until then, it accepts connections but does not grant sessions. */
     private static void joined(String server, Findings to) throws InterruptedException {
         try {
             ClusterAdmin.connect(server, CONNECT_MILLIS).close();
-            to.ok("ZooKeeper", server + " is there");
+            to.ok("ZooKeeper", server + " is reachable");
         } catch (ClusterException e) {
             to.problem(
                     "ZooKeeper",
-                    server + " serves no clients, though others do",
-                    "stop no other server until it has joined them; if it has not just started, its log says why");
+                    server + " is not serving clients, although other servers are",
+                    "do not stop another server until this one has joined the quorum; check its log"
+                            + " unless it has just started");
         }
     }
 
@@ -138,10 +139,10 @@ final class ClusterChecks {
     }
 
     /**
-     * Compares the quorums in the settings with those of the cluster. A difference is only a warning: whoever starts a node
-     * must set them, whoever only examines the cluster need not.
+     * Compares the configured quorums with those the cluster uses. A mismatch is only a warning, because the setting is
+     * required to start a node but not to inspect the cluster.
      *
-     * @param used by the cluster's logs; empty if there are none, or they cannot be looked up
+     * @param used the quorums of the cluster's logs, or empty if there are no logs or the lookup failed
      */
     Quorums quorums(Optional<Quorums> used, Findings to) {
         Quorums said = settings.get(Settings.BOOKIES);
@@ -151,17 +152,17 @@ final class ClusterChecks {
         if (used.isEmpty()) {
             to.ok("copies", found + ", and no log was found");
         } else if (used.get().equals(said)) {
-            to.ok("copies", found + ", as for the newest log");
+            to.ok("copies", found + ", matching the newest log");
         } else {
             to.warning(
                     "copies",
-                    found + ", but the newest log has " + used.get(),
+                    found + ", but the newest log uses " + used.get(),
                     "start each node with the same value, such as " + option + " " + used.get());
         }
         return isAssumed ? used.orElse(said) : said;
     }
 
-    /** @param quorums what the bookies have to suffice for */
+    /** @param quorums the quorums that the bookies must satisfy */
     static void bookies(List<ClusterAdmin.Bookie> bookies, Quorums quorums, Findings to) {
         int writable = 0;
         for (ClusterAdmin.Bookie bookie : bookies) {
@@ -170,30 +171,31 @@ final class ClusterChecks {
             if (failure.isPresent()) {
                 to.problem(
                         "bookie",
-                        bookie.name() + " cannot be reached from here at " + where + ": " + failure.get(),
-                        "start it if it has ended; else let it advertise an address that nodes can reach, or open that port");
+                        bookie.name() + " is unreachable at " + where + ": " + failure.get(),
+                        "start the bookie if it is down; otherwise advertise an address that nodes can"
+                                + " reach, or open the port");
             } else if (bookie.isReadOnly()) {
-                to.warning("bookie", where + " takes no data", "its disk is full, most likely: its log says why");
+                to.warning("bookie", where + " is read-only", "its disk is probably full; check the bookie log");
             } else {
                 writable++;
-                to.ok("bookie", where + " is there");
+                to.ok("bookie", where + " is reachable");
             }
         }
         int needed = quorums.ensemble();
         if (writable < needed) {
             to.problem(
                     "bookies",
-                    "there are " + writable + " that take data, and " + quorums + " needs " + needed,
-                    "start more, or lower the first number of --" + Settings.BOOKIES.name());
+                    writable + " writable, but " + quorums + " requires " + needed,
+                    "start more bookies, or reduce the ensemble size (first number) in --" + Settings.BOOKIES.name());
         } else if (writable == needed) {
             to.warning(
                     "bookies",
-                    "there are no more than " + quorums + " needs: when one ends, writing ends",
-                    "start one more, or lower the first number of --" + Settings.BOOKIES.name());
+                    "no spare bookie for " + quorums + "; writes stop if one bookie fails",
+                    "start another bookie, or reduce the ensemble size (first number) in --" + Settings.BOOKIES.name());
         }
     }
 
-    /** Returns the bookies that hold needed ledgers but do not run. */
+    /** Returns the bookies that hold required ledgers but are not running. */
     private Set<String> holdingLedgers(String zooKeeper, Findings to) throws InterruptedException {
         try {
             return ReplicationReport.read(LogOptions.of(zooKeeper).withCertificate(certificate))
@@ -204,20 +206,20 @@ final class ClusterChecks {
         }
     }
 
-    /** Reports bookies that do not run. That is a problem until their ledgers have been re-replicated. */
+    /** Reports bookies that are not running. A missing bookie is a problem until its ledgers are re-replicated. */
     static void missing(List<String> expected, Set<String> holdingLedgers, Findings to) {
         for (String bookie : holdingLedgers) {
             to.problem(
                     "bookie",
-                    bookie + " is not there, and its ledgers lack a replica",
+                    bookie + " is not running, and its ledgers are under-replicated",
                     Problem.Kind.BOOKIE_MISSING.remedy());
         }
         for (String bookie : expected) {
             if (!holdingLedgers.contains(bookie)) {
                 to.warning(
                         "bookie",
-                        bookie + " is not there, but no ledger depends on it",
-                        "start it, or remove it with headrace cluster recover " + bookie);
+                        bookie + " is not running, but no ledger depends on it",
+                        "start the bookie, or remove it with headrace cluster recover " + bookie);
             }
         }
     }
@@ -226,8 +228,8 @@ final class ClusterChecks {
         if (!settings.isDefault(setting) && settings.get(setting) != inForce) {
             to.problem(
                     setting.name().replace('-', ' '),
-                    "the cluster has " + inForce + ", the settings say " + settings.get(setting),
-                    "leave --" + setting.name() + " out: it was decided by the first node");
+                    "the cluster has " + inForce + " partitions, but the configured value is " + settings.get(setting),
+                    "omit --" + setting.name() + "; the value was fixed by the first node");
         }
     }
 
@@ -236,8 +238,8 @@ final class ClusterChecks {
             if (nodes.values().stream().noneMatch(node -> node.roles().contains(role) && node.weight() > 0)) {
                 to.problem(
                         "nodes",
-                        "no node that lives is a " + role.text() + " that may have partitions",
-                        "start one, or end the draining of one");
+                        "no live " + role.text() + " node can own partitions",
+                        "start a node with this role, or restore the weight of a drained node");
             }
         }
     }
@@ -258,8 +260,8 @@ final class ClusterChecks {
         if (!node.refused().isEmpty()) {
             to.problem(
                     node.id() + ", disk",
-                    "it keeps the node from opening " + String.join(", ", new TreeSet<>(node.refused())),
-                    "the log of that node says why: put the disk in order, then start the node anew");
+                    "a disk problem prevents the node from opening " + String.join(", ", new TreeSet<>(node.refused())),
+                    "check the node log, repair the disk, then restart the node");
         }
     }
 
@@ -283,21 +285,21 @@ final class ClusterChecks {
         if (endpoint.port() == 0) {
             return;
         }
-        String correct = "correct --" + setting + " or --" + Settings.ADVERTISED_HOST.name() + " of that node";
+        String correct = "correct --" + setting + " or --" + Settings.ADVERTISED_HOST.name() + " on that node";
         Optional<String> failure = probe.apply(endpoint);
         String check = node.id() + ", " + listener;
         if (failure.isPresent()) {
             to.problem(
                     check,
-                    "it advertises " + endpoint + ", and from here that fails: " + failure.get(),
-                    correct + ", or open that port in the firewalls in between");
+                    "advertised address " + endpoint + " is unreachable: " + failure.get(),
+                    correct + ", or open the port in the firewall");
         } else if (Probe.isLocal(endpoint.host())) {
             to.warning(
                     check,
-                    "it advertises " + endpoint + ", a local address that other machines cannot reach",
-                    "if not all " + nodes + " nodes and all clients are on this machine, " + correct);
+                    "the node advertises " + endpoint + ", a local address that other machines cannot reach",
+                    "unless all " + nodes + " nodes and all clients run on this machine, " + correct);
         } else {
-            to.ok(check, endpoint + " is there");
+            to.ok(check, endpoint + " is reachable");
         }
     }
 
@@ -305,16 +307,16 @@ final class ClusterChecks {
         if (Clocks.differ(noticed.aheadMillis())) {
             to.problem(
                     id + ", clock",
-                    "it " + Clocks.difference(noticed.aheadMillis()),
-                    "let all machines take their time from one source, with NTP or chrony");
+                    "the clock " + Clocks.difference(noticed.aheadMillis()),
+                    "synchronize all machines to one time source with NTP or chrony");
         } else {
-            to.ok(id + ", clock", "it agrees with ZooKeeper's");
+            to.ok(id + ", clock", "in sync with ZooKeeper");
         }
         new TreeMap<>(noticed.unreachable())
                 .forEach((other, reason) -> to.problem(
                         id + ", event bus",
-                        "it cannot reach " + other + " at " + reason,
-                        "correct --" + Settings.ADVERTISED_BUS.name() + " of " + other
-                                + ", or open that port between the two"));
+                        "cannot reach " + other + " at " + reason,
+                        "correct --" + Settings.ADVERTISED_BUS.name() + " on " + other
+                                + ", or open the port between the two nodes"));
     }
 }

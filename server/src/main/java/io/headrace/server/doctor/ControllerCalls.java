@@ -29,7 +29,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Asks a controller what clients ask it first. */
+/** Makes the controller calls that clients use for discovery. */
 final class ControllerCalls implements AutoCloseable {
     private static final ServiceName SERVICE =
             ServiceName.create("io.pravega.controller.stream.api.grpc.v1", "ControllerService");
@@ -53,7 +53,7 @@ final class ControllerCalls implements AutoCloseable {
         this.controller = SocketAddress.inetSocketAddress(controller.port(), controller.host());
     }
 
-    /** The addresses of all controllers. */
+    /** Returns the addresses of all controllers. */
     List<Endpoint> controllers() throws ExecutionException, TimeoutException, InterruptedException {
         return call("getControllerServerList", ServerRequest.getDefaultInstance(), ServerResponse.getDefaultInstance())
                 .getNodeURIList()
@@ -62,7 +62,7 @@ final class ControllerCalls implements AutoCloseable {
                 .toList();
     }
 
-    /** The store that has a segment, or would have it if there were one. */
+    /** Returns the segment store responsible for a stream's first segment, which need not exist. */
     Endpoint storeOf(String scope, String stream) throws ExecutionException, TimeoutException, InterruptedException {
         SegmentId segment = SegmentId.newBuilder()
                 .setStreamInfo(StreamInfo.newBuilder().setScope(scope).setStream(stream))
@@ -70,7 +70,7 @@ final class ControllerCalls implements AutoCloseable {
         return endpoint(call("getURI", segment, NodeUri.getDefaultInstance()));
     }
 
-    /** The problems of the server, or of all nodes of its cluster. */
+    /** Returns the problems reported by the server, or by all nodes in its cluster. */
     List<ReportedProblem> problems() throws ExecutionException, TimeoutException, InterruptedException {
         return call("listProblems", ProblemsRequest.getDefaultInstance(), ProblemsResponse.getDefaultInstance())
                 .getProblemsList()

@@ -13,12 +13,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 
-/** Checks the data directory: access, file system, free room and the time of a sync. */
+/** Checks the data directory's permissions, file system type, free space and fsync latency. */
 final class DirectoryChecks {
     private static final String DATA = "--" + Settings.DATA.name();
     private static final long MIB = 1L << 20;
 
-    /** With less a server makes its writers wait. */
+    /** The server blocks writers when free space falls below this value. */
     private static final long LEAST_BYTES = 640 * MIB;
 
     private static final long FEW_BYTES = 5_120 * MIB;
@@ -40,7 +40,10 @@ final class DirectoryChecks {
             nearest = nearest.getParent();
         }
         if (!Files.isDirectory(nearest)) {
-            to.problem("data directory", nearest + " is a file", "remove it, or choose another with " + DATA);
+            to.problem(
+                    "data directory",
+                    nearest + " is a file",
+                    "remove the file, or choose another directory with " + DATA);
             return;
         }
         Path file;
@@ -49,18 +52,18 @@ final class DirectoryChecks {
         } catch (IOException e) {
             to.problem(
                     "data directory",
-                    "cannot write in " + nearest,
-                    "give this user the right to, or choose another with " + DATA);
+                    "cannot write to " + nearest,
+                    "grant write permission to the current user, or choose another directory with " + DATA);
             return;
         }
         try {
-            to.ok("data directory", data + (nearest.equals(data) ? " can be written" : " can be created"));
+            to.ok("data directory", data + (nearest.equals(data) ? " is writable" : " can be created"));
             FileStore store = Files.getFileStore(nearest);
             kind(store.type(), to);
             room(store.getUsableSpace(), to);
             syncs(medianSyncMicros(file), to);
         } catch (IOException e) {
-            to.problem("data directory", "writing in " + nearest + " fails: " + e.getMessage(), "look at the disk");
+            to.problem("data directory", "write to " + nearest + " failed: " + e.getMessage(), "check the disk");
         } finally {
             delete(file, to);
         }
@@ -70,24 +73,25 @@ final class DirectoryChecks {
         try {
             Files.deleteIfExists(file);
         } catch (IOException e) {
-            to.warning("data directory", file + " cannot be deleted: " + e.getMessage(), "delete it");
+            to.warning("data directory", "cannot delete " + file + ": " + e.getMessage(), "delete the file manually");
         }
     }
 
     static void kind(String type, Findings to) {
-        String found = "it is of type " + type;
+        String found = "type " + type;
         if (FORGETFUL.contains(type)) {
-            to.warning("file system", found + ", which is memory", "choose a directory on a disk with " + DATA);
+            to.warning(
+                    "file system", found + ", an in-memory file system", "choose a directory on a disk with " + DATA);
         } else if (OF_CONTAINERS.contains(type)) {
             to.warning(
                     "file system",
-                    found + ", which goes when its container is removed",
-                    "mount a volume, and name it with " + DATA);
+                    found + "; data is lost when the container is removed",
+                    "mount a volume and select it with " + DATA);
         } else if (OVER_NETWORK.contains(type)) {
             to.warning(
                     "file system",
-                    found + ", which is over a network",
-                    "choose a local disk with " + DATA + "; a directory like this one is good for --"
+                    found + ", a network file system",
+                    "choose a local disk with " + DATA + "; network storage is suitable for --"
                             + Settings.TIER2.name());
         } else {
             to.ok("file system", found);
@@ -95,28 +99,29 @@ final class DirectoryChecks {
     }
 
     static void room(long bytes, Findings to) {
-        String found = bytes / MIB + " MiB are free";
+        String found = bytes / MIB + " MiB free";
         if (bytes < LEAST_BYTES) {
             to.problem(
-                    "free room",
-                    found + ", and with less than " + LEAST_BYTES / MIB + " writers wait",
-                    "free some, or choose another directory with " + DATA);
+                    "free space",
+                    found + "; writers are blocked below " + LEAST_BYTES / MIB + " MiB",
+                    "free up disk space, or choose another directory with " + DATA);
         } else if (bytes < FEW_BYTES) {
-            to.warning("free room", found, "that does not last long: free some, or choose another with " + DATA);
+            to.warning(
+                    "free space", found, "disk space is low; free up space, or choose another directory with " + DATA);
         } else {
-            to.ok("free room", found);
+            to.ok("free space", found);
         }
     }
 
     static void syncs(long medianMicros, Findings to) {
-        String found = "a small write is on the disk in " + medianMicros / 1_000 + "." + medianMicros % 1_000 / 100
-                + " ms (median)";
+        String found =
+                "median latency for small writes is " + medianMicros / 1_000 + "." + medianMicros % 1_000 / 100 + " ms";
         if (medianMicros > SLOW_MICROS) {
             to.warning(
                     "fsync",
                     found,
-                    "each append waits at least so long: a solid-state disk, or a controller with a protected cache, takes"
-                            + " a fraction of that");
+                    "every append takes at least this long; use an SSD or a disk controller with a"
+                            + " protected write cache");
         } else {
             to.ok("fsync", found);
         }

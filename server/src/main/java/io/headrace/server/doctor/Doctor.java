@@ -12,15 +12,15 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** Runs all checks, each after those of what it depends on. */
+/** Runs all checks in dependency order. */
 public final class Doctor {
     private final Settings settings;
     private final Optional<CommandLogin> login;
 
     /**
-     * Checks for a server with these settings, a node of a cluster if they name a ZooKeeper.
+     * Creates the checks for a server with the given settings. The server is a cluster node if ZooKeeper is configured.
      *
-     * @param login to a server that runs already; empty if it does not encrypt
+     * @param login the credentials for a running server, or empty if it does not use TLS
      */
     public Doctor(Settings settings, Optional<CommandLogin> login) {
         this.settings = settings;
@@ -28,13 +28,15 @@ public final class Doctor {
     }
 
     /**
-     * Looks at everything.
+     * Runs all applicable checks.
      *
-     * @param controller of a server that runs already; without it, at what a server that is started here needs
+     * @param controller the controller of a running server, or empty to check whether a server could start on this
+     *     machine
      */
     public Findings examine(Optional<Endpoint> controller) throws InterruptedException {
         Findings findings = new Findings();
-        settings.complaints().forEach(complaint -> findings.warning("environment", complaint, "correct or unset it"));
+        settings.complaints()
+                .forEach(complaint -> findings.warning("environment", complaint, "correct or unset the variable"));
         Optional<String> zooKeeper = settings.get(Settings.ZOOKEEPER);
         if (controller.isPresent()) {
             ClientChecks.run(controller.get(), login, findings);
@@ -58,9 +60,9 @@ public final class Doctor {
     }
 
     /**
-     * Checks the machine and the cluster of a running server. Blocks for seconds.
+     * Checks the machine and cluster from within a running server. May block for several seconds.
      *
-     * @param problems those of a single server; the problems of a cluster are read from ZooKeeper
+     * @param problems the problems of a standalone server; cluster problems are read from ZooKeeper
      */
     public Findings examineFromInside(List<ReportedProblem> problems) throws InterruptedException {
         Findings findings = examineProcess(settings);
@@ -74,7 +76,7 @@ public final class Doctor {
         return findings;
     }
 
-    /** Checks what this process has got of its machine or container, and its certificates, for a server that runs in it. */
+    /** Checks the certificates and the machine or container resources of the server in this process. */
     public static Findings examineProcess(Settings settings) {
         Findings findings = new Findings();
         MachineChecks.run(settings, findings);
@@ -87,7 +89,10 @@ public final class Doctor {
         try {
             certificate = ClusterSecurity.of(settings);
         } catch (StartException e) {
-            findings.problem("certificate", String.valueOf(e.getMessage()), "no other process would know this one");
+            findings.problem(
+                    "certificate",
+                    String.valueOf(e.getMessage()),
+                    "configure a valid cluster certificate so that other processes can authenticate this one");
             return;
         }
         new ClusterChecks(settings, certificate).run(zooKeeper, findings);

@@ -2,20 +2,20 @@
 package io.headrace.server.doctor;
 
 /**
- * What a check has found.
+ * The result of a check.
  *
- * @param check what was looked at, in a word or two
- * @param found the result
- * @param advice what to do; empty if that is nothing
+ * @param check the short name of the check
+ * @param found the observed result
+ * @param advice the suggested remedy, or empty if no action is needed
  */
 public record Finding(Level level, String check, String found, String advice) {
 
-    /** How bad it is. */
+    /** The severity of a finding. */
     public enum Level {
         OK,
-        /** It works now, but may cause trouble later. */
+        /** A condition that may cause a failure later. */
         WARNING,
-        /** Something does not work, or will not. */
+        /** A current or certain future failure. */
         PROBLEM
     }
 }

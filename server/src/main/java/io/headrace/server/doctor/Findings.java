@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.UnaryOperator;
 
-/** What has been found so far. */
+/** Collects and formats check results. */
 public final class Findings {
     private static final String INDENT = " ".repeat(9);
 
@@ -30,17 +30,17 @@ public final class Findings {
     /** Adds the problems that running servers report. */
     void reported(List<ReportedProblem> problems) {
         if (problems.isEmpty()) {
-            ok("health", "no server reports a problem");
+            ok("health", "no problems reported");
         }
         problems.forEach(problem -> problem(problem.subject(), problem.message(), problem.remedy()));
     }
 
-    /** In the order in which they were found. */
+    /** Returns all findings in the order they were added. */
     public List<Finding> all() {
         return List.copyOf(all);
     }
 
-    /** Whether nothing is a problem; warnings may be among them. */
+    /** Returns true if there are no problems. Warnings are ignored. */
     public boolean isHealthy() {
         return count(Finding.Level.PROBLEM) == 0;
     }
@@ -49,7 +49,7 @@ public final class Findings {
         return all.stream().filter(finding -> finding.level() == level).count();
     }
 
-    /** For people. */
+    /** Formats the findings as a human-readable table. */
     public String toTable() {
         StringBuilder out = new StringBuilder();
         int width =
@@ -67,15 +67,15 @@ public final class Findings {
                 .toString();
     }
 
-    /** For programs. */
+    /** Returns the findings as JSON. */
     public JsonObject toJson() {
         return toJson(UnaryOperator.identity());
     }
 
     /**
-     * For programs.
+     * Returns the findings as JSON.
      *
-     * @param shown makes what may be shown of a text
+     * @param shown removes sensitive data from each result text
      */
     public JsonObject toJson(UnaryOperator<String> shown) {
         JsonArray findings = new JsonArray();

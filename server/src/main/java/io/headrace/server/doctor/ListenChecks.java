@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Checks the ports of a server, and the addresses that it will advertise. */
+/** Checks a server's ports and advertised addresses. */
 final class ListenChecks {
     private ListenChecks() {}
 
@@ -29,14 +29,17 @@ final class ListenChecks {
         try {
             exposure = Exposure.of(settings);
         } catch (StartException e) {
-            to.problem("host", String.valueOf(e.getMessage()), "a server with these settings does not start");
+            to.problem("host", String.valueOf(e.getMessage()), "correct the settings, or the server will not start");
             return;
         }
-        to.ok("host", "it will listen on " + exposure.bind());
+        to.ok("host", "the server will listen on " + exposure.bind());
         advertised(settings, exposure, ofCluster, to);
     }
 
-    /** A node of a cluster has the ports of its roles only. */
+    /**
+     * Maps each port setting to its advertised address setting. A cluster node has only the listeners required by its
+     * roles.
+     */
     static Map<Setting<Integer>, Setting<Optional<Endpoint>>> listeners(Settings settings, boolean ofCluster) {
         Set<Role> roles = ofCluster ? settings.get(Settings.ROLES) : EnumSet.allOf(Role.class);
         Map<Setting<Integer>, Setting<Optional<Endpoint>>> listeners = new LinkedHashMap<>();
@@ -62,8 +65,8 @@ final class ListenChecks {
             } else {
                 to.problem(
                         setting.name().replace('-', ' '),
-                        port + " is another port of this server, too",
-                        "choose another with --" + setting.name());
+                        "port " + port + " is already assigned to another listener",
+                        "choose another port with --" + setting.name());
             }
         }
     }
@@ -73,13 +76,13 @@ final class ListenChecks {
         String check = setting.name().replace('-', ' ');
         try {
             listen(settings.get(Settings.HOST), port);
-            to.ok(check, port == 0 ? "any that is free" : port + " is free");
+            to.ok(check, port == 0 ? "any free port" : port + " is free");
         } catch (IOException e) {
             String found = "cannot listen on " + port + ": " + e.getMessage();
-            String advice = Exposure.advice(e, setting)
-                    + "; if that is the server to be looked at, say where with --controller";
+            String advice =
+                    Exposure.advice(e, setting) + "; to check a running server, pass its address with --controller";
             if (isUp(settings)) {
-                to.warning(check, found + "; a server of Headrace runs here", advice);
+                to.warning(check, found + "; a Headrace server is already running on this machine", advice);
             } else {
                 to.problem(check, found, advice);
             }
@@ -93,7 +96,7 @@ final class ListenChecks {
         }
     }
 
-    /** Whether a server that runs on this machine may be what has the ports: it answers at the HTTP port. */
+    /** Returns whether a local Headrace server responds on the HTTP port and may therefore be holding the ports. */
     private static boolean isUp(Settings settings) {
         InetAddress host = settings.get(Settings.HOST);
         try {
@@ -115,7 +118,7 @@ final class ListenChecks {
                     to.problem(
                             check,
                             endpoint + " is a local address, which other machines cannot reach",
-                            "name an address that others can reach with --" + setting.name() + " or --"
+                            "specify an externally reachable address with --" + setting.name() + " or --"
                                     + Settings.ADVERTISED_HOST.name());
                 } else {
                     to.ok(check, endpoint.toString());
@@ -123,9 +126,8 @@ final class ListenChecks {
             } catch (UnknownHostException e) {
                 to.problem(
                         check,
-                        endpoint.host() + " has no address on this machine",
-                        "correct --" + setting.name() + " or --" + Settings.ADVERTISED_HOST.name()
-                                + ", or the name service");
+                        "cannot resolve " + endpoint.host() + " on this machine",
+                        "correct --" + setting.name() + " or --" + Settings.ADVERTISED_HOST.name() + ", or check DNS");
             }
         });
     }

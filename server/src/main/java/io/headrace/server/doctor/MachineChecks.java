@@ -7,20 +7,20 @@ import io.headrace.server.settings.Variables;
 import io.netty.util.internal.PlatformDependent;
 import java.lang.management.ManagementFactory;
 
-/** Checks the Java version, memory and open files that a server gets on this machine. */
+/** Checks the Java version, available memory and open file limit on this machine. */
 final class MachineChecks {
     private static final int OLDEST_JAVA = 17;
     private static final long MIB = 1L << 20;
 
-    /** Files of the storage: ledgers, tables of rows, chunks. */
+    /** File descriptors reserved for storage: ledgers, row tables and chunks. */
     private static final long FILES_BESIDE_CONNECTIONS = 2_048;
 
     private static final int PORTS = 3;
 
-    /** Direct memory that a server takes beside its caches, for unanswered requests of connections. */
+    /** Direct memory needed for in-flight requests, in addition to the caches. */
     private static final long OTHER_DIRECT_BYTES = 256 * MIB;
 
-    /** Memory that a server takes beside heap and direct memory: RocksDB's, and that of the JVM itself. */
+    /** Native memory used by RocksDB and the JVM, in addition to heap and direct memory. */
     private static final long OTHER_BYTES = 1_024 * MIB;
 
     private MachineChecks() {}
@@ -37,21 +37,18 @@ final class MachineChecks {
 
     static void java(int version, Findings to) {
         if (version < OLDEST_JAVA) {
-            to.problem(
-                    "java",
-                    "this is Java " + version,
-                    "install a JDK " + OLDEST_JAVA + " or newer, and set JAVA_HOME to it");
+            to.problem("java", "Java " + version, "install JDK " + OLDEST_JAVA + " or newer and set JAVA_HOME");
         } else {
-            to.ok("java", "this is Java " + version);
+            to.ok("java", "Java " + version);
         }
     }
 
     static void memory(long cacheBytes, long directBytes, Findings to) {
-        String found = directBytes / MIB + " MiB of direct memory, of which caches may take " + cacheBytes / MIB;
+        String found = directBytes / MIB + " MiB of direct memory; caches may use " + cacheBytes / MIB + " MiB";
         if (cacheBytes + OTHER_DIRECT_BYTES > directBytes) {
             to.problem(
                     "memory",
-                    found + " and connections " + OTHER_DIRECT_BYTES / MIB,
+                    found + " and connections " + OTHER_DIRECT_BYTES / MIB + " MiB",
                     "lower --" + Settings.CACHE_MIB.name() + ", or set " + Variables.JAVA_OPTS
                             + " to -XX:MaxDirectMemorySize=" + (cacheBytes + OTHER_DIRECT_BYTES) / MIB + "m or more");
         } else {
@@ -60,34 +57,36 @@ final class MachineChecks {
     }
 
     /**
-     * @param javaBytes heap and direct memory at most
-     * @param thereBytes what the machine has, or its container may use
+     * @param javaBytes the maximum heap plus direct memory
+     * @param thereBytes the physical memory or container limit
      */
     static void allMemory(long javaBytes, long thereBytes, Findings to) {
-        String found =
-                "there are " + thereBytes / MIB + " MiB, and a server may take " + (javaBytes + OTHER_BYTES) / MIB;
+        String found = thereBytes / MIB + " MiB of memory available; the server may use up to "
+                + (javaBytes + OTHER_BYTES) / MIB + " MiB";
         if (javaBytes + OTHER_BYTES > thereBytes) {
             to.warning(
-                    "all memory",
+                    "total memory",
                     found,
-                    "under load the system may end it: give the machine or container more, or set HEADRACE_JAVA_OPTS to"
-                            + " a smaller -Xmx and -XX:MaxDirectMemorySize");
+                    "the operating system may kill the server under load; add memory to the machine or"
+                            + " container, or set a smaller -Xmx and -XX:MaxDirectMemorySize in"
+                            + " HEADRACE_JAVA_OPTS");
         } else {
-            to.ok("all memory", found);
+            to.ok("total memory", found);
         }
     }
 
-    /** @param connections that each port takes */
+    /** @param connections the connection limit per listener */
     static void openFiles(long limit, int connections, Findings to) {
-        String found = "a process may have " + limit + " files and connections open";
+        String found = "the open file limit is " + limit;
         long needed = FILES_BESIDE_CONNECTIONS + (long) PORTS * connections;
         if (limit < FILES_BESIDE_CONNECTIONS) {
-            to.problem("open files", found, "raise it to " + needed + " or more, with ulimit -n or LimitNOFILE=");
+            to.problem(
+                    "open files", found, "raise the limit to at least " + needed + " with ulimit -n or LimitNOFILE=");
         } else if (limit < needed) {
             to.warning(
                     "open files",
                     found,
-                    "raise it to " + needed + " or more, with ulimit -n or LimitNOFILE=, or lower --"
+                    "raise the limit to at least " + needed + " with ulimit -n or LimitNOFILE=, or lower --"
                             + Settings.CONNECTIONS.name() + " to " + (limit - FILES_BESIDE_CONNECTIONS) / PORTS);
         } else {
             to.ok("open files", found);

@@ -27,16 +27,16 @@ import java.util.Optional;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
-/** Connects to addresses from this machine. Each says why it failed, in a few words; empty if it did not. */
+/** Tests connectivity from this machine. Connection probes return a short failure reason, or empty on success. */
 final class Probe {
     private static final int LIMIT_MILLIS = 3_000;
 
-    /** More than the answer of {@code /health/live} has. */
+    /** Upper bound on the size of a {@code /health/live} response. */
     private static final int ANSWER_BYTES = 64;
 
     private Probe() {}
 
-    /** Whether something listens. */
+    /** Checks that the endpoint accepts TCP connections. */
     static Optional<String> connect(Endpoint endpoint) {
         try {
             open(endpoint).close();
@@ -47,9 +47,9 @@ final class Probe {
     }
 
     /**
-     * Whether a segment store listens: it answers a greeting with one.
+     * Checks that the endpoint is a segment store by exchanging {@code Hello} commands.
      *
-     * @param login by which it is known, if it encrypts
+     * @param login the TLS settings, or empty for plaintext
      */
     static Optional<String> greetStore(Endpoint endpoint, Optional<CommandLogin> login) {
         try (Socket plain = open(endpoint);
@@ -62,15 +62,15 @@ final class Probe {
             in.readFully(payload);
             return WireDecoder.decode(type, Unpooled.wrappedBuffer(payload)) instanceof Hello
                     ? Optional.empty()
-                    : Optional.of("what listens there is no segment store");
+                    : Optional.of("the peer is not a segment store");
         } catch (WireFormatException e) {
-            return Optional.of("what listens there is no segment store");
+            return Optional.of("the peer is not a segment store");
         } catch (IOException e) {
             return Optional.of(Reach.reason(e, LIMIT_MILLIS));
         }
     }
 
-    /** Whether a server of Headrace has this HTTP port, ready or not. */
+    /** Returns whether a Headrace server is listening at this HTTP address, regardless of readiness. */
     static boolean isServer(Endpoint http) {
         try {
             URLConnection connection =
@@ -116,7 +116,7 @@ final class Probe {
         return socket;
     }
 
-    /** Whether an address means the machine that uses it, and none other. */
+    /** Returns whether the host resolves to a loopback or wildcard address. */
     static boolean isLocal(String host) {
         try {
             InetAddress address = InetAddress.getByName(host);

@@ -16,23 +16,22 @@ final class StorageCheck {
 
     /** @param cluster the ID of the cluster that should own the storage, if there is one */
     static void run(URI address, Optional<String> cluster, Findings to) {
-        String found = "it is " + address;
+        String found = address.toString();
         try {
             Optional<String> owner =
                     ClusterLabel.readId(address, StorageOptions.DEFAULTS.withDeadlineMillis(DEADLINE_MILLIS));
             if (cluster.isEmpty() || owner.equals(cluster)) {
-                to.ok(NAME, found);
+                to.ok(NAME, found + " is readable");
             } else if (owner.isEmpty()) {
-                to.warning(NAME, found + ", which has no data of this cluster", "mount it, or correct --tier2");
+                to.warning(NAME, found + " contains no data for this cluster", "mount the storage, or correct --tier2");
             } else {
                 to.problem(
                         NAME,
-                        found + ", which belongs to cluster " + owner.get(),
+                        found + " belongs to cluster " + owner.get(),
                         "correct --tier2; if ZooKeeper has lost its data, see headrace cluster rebuild --help");
             }
         } catch (StorageException e) {
-            to.problem(
-                    NAME, found + ", which cannot be read: " + e.getMessage(), "start the storage, or correct --tier2");
+            to.problem(NAME, "cannot read " + found + ": " + e.getMessage(), "start the storage, or correct --tier2");
         }
     }
 }

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * {@code headrace doctor}: looks for what would go wrong, before a user meets it, and says what to do. Runs on the main thread
- * of a process of its own, and blocks. It changes nothing but a file in the data directory that it deletes again.
+ * The checks behind {@code headrace doctor}, which detects problems early and suggests remedies. The command blocks the
+ * main thread of a separate process. Its only side effect is a temporary file in the data directory.
  */
 @NullMarked
 package io.headrace.server.doctor;

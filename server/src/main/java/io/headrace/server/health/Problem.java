@@ -13,7 +13,7 @@ import java.util.Locale;
  */
 public record Problem(Kind kind, String subject, String message) {
 
-    /** The class of a fault. Each kind has its own alert rule. */
+    /** The fault category. Each kind has its own alert rule. */
     public enum Kind {
         // Partitions and checkpoints
         PARTITION_UNAVAILABLE(
@@ -82,33 +82,33 @@ public record Problem(Kind kind, String subject, String message) {
             this.remedy = remedy;
         }
 
-        /** The name in JSON and in metric labels. */
+        /** Returns the name used in JSON and metric labels. */
         public String label() {
             return name().toLowerCase(Locale.ROOT);
         }
 
-        /** Whether clients are affected. */
+        /** Returns whether clients are affected. */
         public boolean isCritical() {
             return critical;
         }
 
-        /** How long the problem must last before its alert fires. */
+        /** Returns how long the problem must persist before its alert fires. */
         public int alertDelayMinutes() {
             return alertDelayMinutes;
         }
 
-        /** The text of the alert. */
+        /** Returns the alert text. */
         public String summary() {
             return summary;
         }
 
-        /** The action that the operator should take. */
+        /** Returns the action that the operator should take. */
         public String remedy() {
             return remedy;
         }
     }
 
-    /** Returns the form that is sent to other processes, which may not know this kind. */
+    /** Returns the representation sent to other processes, which may not support this kind. */
     public ReportedProblem toReported() {
         return new ReportedProblem(kind.label(), subject, message, kind.remedy());
     }

@@ -19,7 +19,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Verifies the checkpoints of a partition on the node that owns it. That can take minutes, so callers poll for the result. */
+/**
+ * Verifies a partition's checkpoints on the node that owns it. Verification can take minutes, so callers poll for the
+ * result.
+ */
 public final class CheckpointChecks {
     private static final String ADDRESS = "verify";
     private static final long POLL_MILLIS = 1_000;
@@ -31,7 +34,7 @@ public final class CheckpointChecks {
     private final RocksCheckpointStore store;
     private final Function<String, @Nullable String> ownerOf;
 
-    /** The latest job of each partition. Confined to the event loop of the consumer. */
+    /** The latest job per partition. Confined to the consumer's event loop. */
     private final Map<String, Job> jobs = new HashMap<>();
 
     private CheckpointChecks(Vertx vertx, RocksCheckpointStore store, Function<String, @Nullable String> ownerOf) {
@@ -41,9 +44,9 @@ public final class CheckpointChecks {
     }
 
     /**
-     * Starts to accept requests for the partitions of a node.
+     * Starts accepting verification requests for this node's partitions.
      *
-     * @param ownerOf returns the node that owns a partition, or null if none does
+     * @param ownerOf returns the node that owns a partition, or null if it has no owner
      */
     public static CheckpointChecks start(
             Vertx vertx, RocksCheckpointStore store, String node, Function<String, @Nullable String> ownerOf) {
@@ -52,7 +55,10 @@ public final class CheckpointChecks {
         return checks;
     }
 
-    /** Starts or polls the verification that {@code run} identifies. The field {@code done} tells whether it has finished. */
+    /**
+     * Starts or polls the verification identified by {@code run}. The {@code done} field of the response indicates
+     * completion.
+     */
     Future<JsonObject> poll(String partition, String run) {
         String owner = ownerOf.apply(partition);
         if (owner == null) {
@@ -95,7 +101,7 @@ public final class CheckpointChecks {
     }
 
     private Future<CheckpointVerification> verify(String partition) {
-        // Not the shared pool, which reports a task as blocked after a minute.
+        // Avoid the shared pool, which reports a task as blocked after one minute.
         WorkerExecutor worker = vertx.createSharedWorkerExecutor("checkpoint-verify", 2, 1, TimeUnit.DAYS);
         return worker.executeBlocking(() -> store.verify(partition, bytes -> {}), false)
                 .eventually(worker::close);

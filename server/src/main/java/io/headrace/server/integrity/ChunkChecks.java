@@ -15,7 +15,11 @@ public final class ChunkChecks {
     private final Partitions<SegmentCommand, SegmentReply> partitions;
     private final List<String> names;
 
-    /** Takes the names of all segments partitions, ordered by index. */
+    /**
+     * Creates a client.
+     *
+     * @param names the names of all segments partitions, ordered by index
+     */
     public ChunkChecks(Partitions<SegmentCommand, SegmentReply> partitions, List<String> names) {
         this.partitions = partitions;
         this.names = List.copyOf(names);
@@ -40,7 +44,7 @@ public final class ChunkChecks {
     private int index(String partition) {
         int index = names.indexOf(partition);
         if (index < 0) {
-            throw new ProblemException(404, "there is no segments partition " + partition);
+            throw new ProblemException(404, "segments partition " + partition + " does not exist");
         }
         return index;
     }
@@ -55,7 +59,7 @@ public final class ChunkChecks {
                 } else if (reply instanceof SegmentReply.BadArgument bad) {
                     result.tryFail(new ProblemException(409, bad.message()));
                 } else {
-                    result.tryFail(new ProblemException(404, "there is no segment " + command.segment()));
+                    result.tryFail(new ProblemException(404, "segment " + command.segment() + " does not exist"));
                 }
             }
 

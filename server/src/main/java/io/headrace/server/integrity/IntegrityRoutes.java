@@ -21,11 +21,11 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The routes under {@code /v1/integrity}, which require the permission to update the root resource. The client keeps the position of
- * a verification, so it survives a failover and ends when the client does.
+ * Serves {@code /v1/integrity}, which requires update permission on the root resource. The client tracks the
+ * verification position, so a verification survives a failover and stops when the client exits.
  */
 public final class IntegrityRoutes {
-    /** A request starts no further step after this time. */
+    /** Time budget per request, after which no further step is started. */
     private static final long REQUEST_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final ChunkChecks chunks;
@@ -38,7 +38,7 @@ public final class IntegrityRoutes {
         this.streamsPartitions = List.copyOf(streamsPartitions);
     }
 
-    /** Adds the routes. Must follow those of the gateway, which read request bodies. */
+    /** Registers the routes. Call after mounting the gateway routes, which read request bodies. */
     public void mount(Router router) {
         router.get("/v1/integrity")
                 .handler(request -> respond(
@@ -94,7 +94,7 @@ public final class IntegrityRoutes {
     private void verifyCheckpoints(RoutingContext request) {
         String partition = request.pathParam("partition");
         if (!chunks.partitions().contains(partition) && !streamsPartitions.contains(partition)) {
-            throw new ProblemException(404, "there is no partition " + partition);
+            throw new ProblemException(404, "partition " + partition + " does not exist");
         }
         respond(
                 request,
@@ -135,7 +135,7 @@ public final class IntegrityRoutes {
         onLoop(request, body, json -> HttpAnswers.json(request.request(), 200, json));
     }
 
-    /** Partitions reply on their own event loops. */
+    /** Runs the handler on the request's context, because partitions reply on their own event loops. */
     private static <T> void onLoop(RoutingContext request, Future<T> reply, Handler<T> handler) {
         Context context = request.vertx().getOrCreateContext();
         reply.onComplete(done -> context.runOnContext(nothing -> reply.onComplete(handler, request::fail)));

@@ -11,7 +11,10 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The scrubber's progress by partition. It is saved to a file, so that restarts do not keep a long pass from finishing. */
+/**
+ * Tracks the scrubber's progress per partition. Progress is saved to a file so that a long pass can finish despite
+ * restarts.
+ */
 final class ScrubPositions {
     private static final Logger LOG = LoggerFactory.getLogger(ScrubPositions.class);
 
@@ -37,7 +40,7 @@ final class ScrubPositions {
                         new Cursor(Long.parseLong(fields[1]), Long.parseLong(fields[2]), Long.parseLong(fields[3])));
             }
         } catch (IOException | NumberFormatException | IndexOutOfBoundsException e) {
-            LOG.debug("Cannot read {}; the scrubber starts new passes", file, e);
+            LOG.debug("Cannot read {}; scrubbing from the beginning", file, e);
         }
     }
 

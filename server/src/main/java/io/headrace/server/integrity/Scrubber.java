@@ -30,10 +30,10 @@ import org.slf4j.LoggerFactory;
 public final class Scrubber implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
 
-    /** The delay after a start or a failure, and the interval of rechecks. */
+    /** The delay after startup or a failure, and the recheck interval. */
     private static final long PAUSE_MILLIS = 60_000;
 
-    /** Every step counts at least this much, which limits the rate of small reads. */
+    /** Minimum number of bytes charged per step, which limits the rate of small reads. */
     private static final long MIN_STEP_BYTES = 64 << 10;
 
     private static final int RECHECKED_RANGES = 8;
@@ -52,7 +52,7 @@ public final class Scrubber implements AutoCloseable {
     private final LongAdder passes = new LongAdder();
     private final LongAdder failures = new LongAdder();
 
-    /** Partitions that are left alone until the next recheck. */
+    /** Partitions to skip until the next recheck. */
     private final Set<String> failed = new HashSet<>();
 
     private volatile boolean closed;
@@ -101,11 +101,11 @@ public final class Scrubber implements AutoCloseable {
                 positions.save();
             }
         } catch (InterruptedException e) {
-            LOG.debug("The scrubber has stopped", e);
+            LOG.debug("Scrubber stopped", e);
         }
     }
 
-    /** Work on one partition; returns whether there is more. */
+    /** A task for one partition. Returns true if work remains. */
     private interface Work {
         boolean on(String partition) throws InterruptedException, ExecutionException;
     }
@@ -122,7 +122,7 @@ public final class Scrubber implements AutoCloseable {
                 failed.add(partition.name());
                 failures.increment();
                 if (!closed) {
-                    LOG.info("The scrubber will retry {}: {}", partition.name(), e.getMessage());
+                    LOG.info("Failed to scrub {}, will retry: {}", partition.name(), e.getMessage());
                 }
             }
         }
@@ -152,7 +152,7 @@ public final class Scrubber implements AutoCloseable {
         return next.segmentId() != 0;
     }
 
-    /** Reads a random sample of the damaged ranges again, each as far as it is intact. */
+    /** Rereads a random sample of the damaged ranges, stopping at the first damage in each range. */
     private boolean recheck(String partition) throws InterruptedException, ExecutionException {
         if (!chunks.partitions().contains(partition)) {
             return false;

@@ -11,9 +11,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
 /**
- * Turns the errors that Vert.x logs about broken connections into a limited number of warnings. Vert.x logs an error
- * whenever a connection ends before a handler is attached, for example one that begins like HTTP/2 and then is not, so any
- * peer could fill the log.
+ * Converts Vert.x errors about broken connections into rate-limited warnings. Vert.x logs an error whenever a
+ * connection closes before a handler is attached, for example after a malformed HTTP/2 handshake, so any peer could
+ * flood the log.
  */
 public final class BrokenConnections extends TurboFilter {
     private static final String LOGGER = "io.vertx.core.net.impl.ConnectionBase";
@@ -29,11 +29,11 @@ public final class BrokenConnections extends TurboFilter {
             @Nullable String message,
             Object @Nullable [] arguments,
             @Nullable Throwable cause) {
-        // A call without a message only asks whether this level is logged.
+        // A null message indicates a level check, not a log call.
         if (message == null || level != Level.ERROR || !logger.getName().equals(LOGGER)) {
             return FilterReply.NEUTRAL;
         }
-        log.warn("closed a connection whose peer broke the protocol: {}", message);
+        log.warn("Closed connection after a protocol violation: {}", message);
         return FilterReply.DENY;
     }
 }

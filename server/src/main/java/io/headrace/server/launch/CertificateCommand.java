@@ -13,13 +13,16 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code headrace cluster certificate}: what a machine needs to take part in a cluster with access control. */
+/**
+ * Implements {@code headrace cluster certificate}, which creates the files that a machine needs to join a secured
+ * cluster.
+ */
 final class CertificateCommand {
     static final String NAME = "certificate";
     static final String ABOUT =
-            "Makes the certificate by which processes on a machine are known in a cluster with --security on. The first call also"
-                    + " makes the cluster's authority, an administrator and the keys for tokens. Keep all of it secret but"
-                    + " authority.pem.";
+            "Creates the certificate that identifies a machine's processes in a cluster with --security"
+                    + " on. The first run also creates the cluster CA, an administrator account and the token"
+                    + " signing keys. Keep all files except authority.pem secret.";
 
     private static final String FOLDER = "--folder";
     private static final String SECURITY = "security";
@@ -30,14 +33,14 @@ final class CertificateCommand {
         return command.addOption(OptionSpec.builder(FOLDER)
                         .type(Path.class)
                         .paramLabel("DIR")
-                        .description(
-                                "Where everything is made, the same for all machines. Default: ./" + SECURITY + ".")
+                        .description("Output directory. Use the same directory for all machines. Default: ./" + SECURITY
+                                + ".")
                         .build())
                 .addPositional(PositionalParamSpec.builder()
                         .type(String[].class)
                         .paramLabel("HOST")
                         .description(
-                                "Names and IP addresses by which others reach the machine. The first names the file.")
+                                "Host names and IP addresses of the machine. The first is used as the" + " file name.")
                         .index("0..*")
                         .arity("1..*")
                         .required(true)
@@ -49,10 +52,11 @@ final class CertificateCommand {
         List<String> hosts = List.of(command.matchedPositionalValue(0, new String[0]));
         try {
             Path made = ClusterSecurity.prepare(folder, hosts);
-            out.println(made + " is the certificate of " + hosts.get(0)
-                    + ": copy it there, with authority.pem, accounts and signing-keys of the same folder");
+            out.println("created certificate " + made + " for " + hosts.get(0)
+                    + "; copy it to that machine along with authority.pem, accounts and signing-keys from the"
+                    + " same directory");
         } catch (IOException e) {
-            throw CommandException.failed("the certificate cannot be made in " + folder + ": " + FileProblem.of(e));
+            throw CommandException.failed("cannot create certificate in " + folder + ": " + FileProblem.of(e));
         }
     }
 }

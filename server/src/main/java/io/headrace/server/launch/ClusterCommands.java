@@ -25,7 +25,10 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** {@code headrace cluster ...}: shows a cluster, moves partitions, and recovers lost bookies. Blocks. */
+/**
+ * Implements the {@code headrace cluster} commands that show status, move partitions and recover lost bookies. All
+ * commands block.
+ */
 public final class ClusterCommands {
     private static final int MILLIS = 10_000;
     private static final int POLL_MILLIS = 200;
@@ -35,16 +38,16 @@ public final class ClusterCommands {
     private final PrintStream out;
 
     /**
-     * Commands for one cluster.
+     * Creates the commands for one cluster.
      *
-     * @param zooKeeper servers of its ZooKeeper ensemble
+     * @param zooKeeper the ZooKeeper connection string
      */
     public ClusterCommands(String zooKeeper, PrintStream out) {
         this.zooKeeper = zooKeeper;
         this.out = out;
     }
 
-    /** Prints the live nodes, the partitions of each, and their problems. */
+    /** Prints the live nodes with their partitions and problems. */
     public void status() throws InterruptedException {
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, MILLIS)) {
             ClusterFacts facts = facts(admin);
@@ -66,7 +69,7 @@ public final class ClusterCommands {
             }
             int moves = misplaced(facts, view).size();
             if (moves > 0) {
-                out.printf("%d of them are not where they should be%n", moves);
+                out.printf("%d of them not on their assigned node%n", moves);
             }
             new TreeMap<>(view.nodes()).values().forEach(this::printRefused);
             new TreeMap<>(admin.reports()).forEach(this::print);
@@ -89,17 +92,17 @@ public final class ClusterCommands {
     private void printRefused(NodeInfo node) {
         if (!node.refused().isEmpty()) {
             out.printf(
-                    "warning: the disk of %s keeps it from opening %s: its log says why. Repair the disk, then restart"
-                            + " the node%n",
+                    "warning: a disk problem prevents node %s from opening %s; check its log, repair"
+                            + " the disk, then restart the node%n",
                     node.id(), String.join(" ", new TreeSet<>(node.refused())));
         }
     }
 
     /**
-     * Prints the moves of partitions until each is on the node that placement assigns it to. This only watches: nodes move
-     * partitions by themselves, a few at a time.
+     * Prints pending moves until every partition is on its assigned node. This method only observes; nodes move
+     * partitions automatically, a few at a time.
      *
-     * @return false if nothing has moved for a while and something should have
+     * @return false if pending moves made no progress for a minute
      */
     public boolean rebalance() throws InterruptedException {
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, MILLIS)) {
@@ -109,7 +112,7 @@ public final class ClusterCommands {
             while (true) {
                 Map<String, String> moves = misplaced(facts, admin.view());
                 if (moves.isEmpty()) {
-                    out.println("every partition is where it should be");
+                    out.println("all partitions are on their assigned nodes");
                     return true;
                 }
                 if (!moves.equals(before)) {
@@ -118,7 +121,7 @@ public final class ClusterCommands {
                     before = moves;
                     deadline = System.nanoTime() + STUCK_NANOS;
                 } else if (System.nanoTime() > deadline) {
-                    out.println("nothing has moved for a minute: the logs of those nodes say why");
+                    out.println("no progress for one minute; check the logs of the affected nodes");
                     return false;
                 }
                 TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
@@ -132,8 +135,8 @@ public final class ClusterCommands {
 
     private ClusterFacts facts(ClusterAdmin admin) throws InterruptedException {
         return admin.facts()
-                .orElseThrow(() -> CommandException.failed("no node has ever started with the ZooKeeper at " + zooKeeper
-                        + ": correct --zookeeper, or start a node with headrace server"));
+                .orElseThrow(() -> CommandException.failed("no cluster found in ZooKeeper at " + zooKeeper
+                        + "; correct --zookeeper, or start a node with headrace server"));
     }
 
     private void print(String node, ClusterAdmin.Noticed noticed) {
@@ -142,39 +145,38 @@ public final class ClusterCommands {
         }
         new TreeMap<>(noticed.unreachable())
                 .forEach((other, reason) -> out.printf(
-                        "warning: %s cannot reach %s at the address that it advertises for its event bus, %s%n",
-                        node, other, reason));
+                        "warning: %s cannot reach %s at its advertised event bus address %s%n", node, other, reason));
     }
 
     /**
-     * Changes the weight of a node until it is restarted.
+     * Sets the weight of a node until it restarts.
      *
-     * @param weight 0 to move all its partitions away
-     * @throws CommandException if there is no such node
+     * @param weight the new weight, or 0 to drain the node
+     * @throws CommandException if the node is not running
      */
     public void weigh(String node, int weight) throws InterruptedException {
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, MILLIS)) {
             if (!admin.weigh(node, weight)) {
                 Set<String> nodes = new TreeSet<>(admin.view().nodes().keySet());
-                throw CommandException.failed("there is no node " + node + " at present; "
+                throw CommandException.failed("node " + node + " not found; "
                         + (nodes.isEmpty()
-                                ? "none runs: start one with headrace server"
-                                : "there are: " + String.join(", ", nodes)));
+                                ? "no nodes are running, start one with headrace server"
+                                : "live nodes: " + String.join(", ", nodes)));
             }
             out.println(
                     weight == 0
-                            ? node + " gives away its partitions; see headrace cluster status"
-                            : node + " weighs " + weight + " now");
+                            ? "draining " + node + "; see headrace cluster status"
+                            : "set the weight of " + node + " to " + weight);
         }
     }
 
     /**
-     * Declares bookies lost and restores their replicas at once.
+     * Declares bookies lost and immediately re-replicates their ledgers.
      *
-     * @param bookie the id of a bookie; empty for all that are not running
-     * @param logs how to reach bookies, and where they are
-     * @return false if a partition still lacks replicas
-     * @throws CommandException if that bookie is running, or is not missing
+     * @param bookie a bookie ID, or empty for all bookies that are not running
+     * @param logs the BookKeeper connection and rack settings
+     * @return false if a partition is still under-replicated
+     * @throws CommandException if the bookie is running or is not listed as missing
      */
     boolean recover(String bookie, LogOptions logs) throws InterruptedException {
         Set<String> missing;
@@ -187,16 +189,19 @@ public final class ClusterCommands {
         }
         missing.addAll(ReplicationReport.read(logs).missing());
         if (!bookie.isEmpty() && !missing.contains(bookie)) {
-            throw CommandException.failed("no bookie " + bookie + " is missing; headrace doctor names those that are");
+            throw CommandException.failed(
+                    "bookie " + bookie + " is not listed as missing; run headrace doctor to list missing bookies");
         }
         for (String lost : bookie.isEmpty() ? missing : Set.of(bookie)) {
-            out.println(lost + " is no longer expected back; restoring its replicas");
+            out.println(lost + " is declared lost; restoring its replicas");
             LostBookie.recover(lost, logs);
         }
         return printReplication(ReplicationReport.read(logs));
     }
 
-    /** Prints the partitions that lack replicas, and changes nothing. Returns whether all replicas exist and are verified. */
+    /**
+     * Prints under-replicated partitions without repairing them. Returns whether all replicas exist and are verified.
+     */
     boolean checkReplication(LogOptions logs) throws InterruptedException {
         // Fails with a clear message if ZooKeeper cannot be reached.
         ClusterAdmin.connect(zooKeeper, MILLIS).close();
@@ -209,7 +214,7 @@ public final class ClusterCommands {
         report.missing().forEach(bookie -> out.println(bookie + " holds ledgers but is not running"));
         report.underReplicated()
                 .forEach((partition, ledgers) -> out.printf(
-                        "%s: ledgers %s lack a replica: %s%n",
+                        "%s: ledgers %s are under-replicated: %s%n",
                         partition, ledgers, Problem.Kind.LEDGERS_UNDER_REPLICATED.remedy()));
         report.unrecoverable()
                 .forEach((partition, ledgers) -> out.printf(
@@ -218,7 +223,7 @@ public final class ClusterCommands {
         boolean isComplete =
                 report.underReplicated().isEmpty() && report.unrecoverable().isEmpty();
         if (isComplete) {
-            out.println("no ledger lacks a replica");
+            out.println("all ledgers are fully replicated");
         }
         return isComplete;
     }

@@ -17,14 +17,15 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
-/** Describes the commands of the program and their options; {@link Main} runs them. */
+/** Defines the commands and their options. {@link Main} runs them. */
 final class CommandSpecs {
     private CommandSpecs() {}
 
     /**
-     * All commands, as far as these arguments need them: describing a command takes longer than running most.
+     * Builds only the parts of the command tree that the arguments require, because building a spec takes longer than
+     * running most commands.
      *
-     * @param console what the commands of clients use
+     * @param console the console for client commands
      */
     static CommandSpec of(Console console, String... arguments) {
         CommandSpec root = command(
@@ -38,21 +39,16 @@ final class CommandSpecs {
         BiConsumer<CommandSpec, UnaryOperator<CommandSpec>> add = (command, describe) -> root.addSubcommand(
                 command.name(), ClientCommands.isWhole(command.name(), asked) ? describe.apply(command) : command);
         add.accept(
-                command(Main.STANDALONE, "Runs a whole server in one process, until it is stopped."),
+                command(Main.STANDALONE, "Runs a standalone server in a single process."),
                 command -> configured(command, Settings.OF_STANDALONE));
-        add.accept(
-                command("server", "Runs a node of a cluster, until it is stopped."),
-                command -> configured(command, Settings.ALL));
-        add.accept(
-                command("bookie", "Runs a bookie, which keeps part of the log of a cluster, until it is stopped."),
-                CommandSpecs::bookie);
-        add.accept(
-                command("zookeeper", "Runs a server of a cluster's ZooKeeper, until it is stopped."),
-                CommandSpecs::zooKeeper);
+        add.accept(command("server", "Runs a cluster node."), command -> configured(command, Settings.ALL));
+        add.accept(command("bookie", "Runs a bookie, which stores part of a cluster's log."), CommandSpecs::bookie);
+        add.accept(command("zookeeper", "Runs a ZooKeeper server for a cluster."), CommandSpecs::zooKeeper);
         add.accept(
                 command(
                         "cluster",
-                        "Runs a cluster to try it; shows one, moves its partitions, and recovers lost bookies."),
+                        "Starts a local trial cluster, shows cluster status, moves partitions, and"
+                                + " recovers lost bookies."),
                 CommandSpecs::cluster);
         add.accept(command("demo", Demo.ABOUT), CommandSpecs::demo);
         add.accept(
@@ -61,7 +57,7 @@ final class CommandSpecs {
         add.accept(command("debug", DebugCommand.ABOUT), CommandSpecs::debug);
         add.accept(command("generate", GenerateCommand.ABOUT), CommandSpecs::generate);
         add.accept(command("config", "Prints a configuration file that documents every setting."), config -> config);
-        CommandSpec prepare = command(Main.PREPARE, "Loads what the program needs, for the archive of its classes.");
+        CommandSpec prepare = command(Main.PREPARE, "Loads the classes to include in the class data sharing archive.");
         prepare.usageMessage().hidden(true);
         add.accept(prepare, command -> command);
         ClientCommands.addTo(root, asked);
@@ -72,7 +68,7 @@ final class CommandSpecs {
         return demo.addOption(OptionSpec.builder("--controller")
                 .type(Endpoint.class)
                 .paramLabel("HOST:PORT")
-                .description("Controller of a running server. Without it, one is started for the demo and thrown away.")
+                .description("Controller address of a running server. Default: start a temporary server.")
                 .build());
     }
 
@@ -85,7 +81,7 @@ final class CommandSpecs {
         command.addOption(OptionSpec.builder("--config")
                 .type(Path.class)
                 .paramLabel("FILE")
-                .description("Configuration file (also: " + Variables.CONFIG + "). See: headrace config.")
+                .description("Configuration file (env: " + Variables.CONFIG + "). See headrace config.")
                 .build());
         for (Setting<?> setting : settings) {
             command.addOption(OptionSpec.builder("--" + setting.name())
@@ -94,7 +90,7 @@ final class CommandSpecs {
                     .description(
                             setting.about(),
                             "Allowed: " + setting.allowed() + ".",
-                            setting.defaultText().isEmpty() ? "Default: nothing." : "Default: " + setting.defaultText())
+                            setting.defaultText().isEmpty() ? "Default: not set." : "Default: " + setting.defaultText())
                     .build());
         }
         return command;
@@ -111,16 +107,16 @@ final class CommandSpecs {
     }
 
     private static CommandSpec zooKeeper(CommandSpec zooKeeper) {
-        zooKeeper.addOption(port("Port for its clients.", Main.ZOOKEEPER_PORT));
+        zooKeeper.addOption(port("Client port.", Main.ZOOKEEPER_PORT));
         zooKeeper.addOption(OptionSpec.builder("--servers")
                 .type(String.class)
                 .paramLabel("N=HOST:PORT:PORT,...")
-                .description("All servers of the ensemble, three or five. Without it there is only this one.")
+                .description("All three or five servers of the ensemble. Default: a single server.")
                 .build());
         zooKeeper.addOption(OptionSpec.builder("--id")
                 .type(Integer.class)
                 .paramLabel("N")
-                .description("Number of this server among those of --servers.")
+                .description("ID of this server in --servers.")
                 .build());
         return configured(zooKeeper, EnsembleCommands.settings(false));
     }
@@ -144,41 +140,40 @@ final class CommandSpecs {
     }
 
     private static CommandSpec cluster(CommandSpec cluster) {
-        CommandSpec status = command("status", "Shows the live nodes and the partitions of each.");
-        CommandSpec drain = command("drain", "Moves all partitions of a node to other nodes, until it is restarted.");
+        CommandSpec status = command("status", "Shows the live nodes and their partitions.");
+        CommandSpec drain = command("drain", "Moves all partitions off a node until it restarts.");
         CommandSpec weigh =
-                command("weigh", "Changes the weight of a node, its share of the partitions, until it is restarted.");
+                command("weigh", "Sets a node's weight, which determines its share of partitions, until it restarts.");
         for (CommandSpec command : List.of(drain, weigh)) {
             command.addPositional(
-                    argument("0", String.class, "NODE", "Its name, as headrace cluster status shows it."));
+                    argument("0", String.class, "NODE", "Node name, as shown by headrace cluster status."));
         }
-        weigh.addPositional(argument("1", Integer.class, "WEIGHT", "0 to 100; 0 moves everything away."));
+        weigh.addPositional(argument("1", Integer.class, "WEIGHT", "Weight from 0 to 100; 0 drains the node."));
         CommandSpec rebalance =
-                command("rebalance", "Shows the moves of partitions until each is on the node that it belongs to.");
+                command("rebalance", "Shows pending moves until every partition is on its assigned node.");
         CommandSpec recover = configured(
-                command("recover", "Declares bookies lost, and restores their replicas at once."),
+                command("recover", "Declares bookies lost and immediately re-replicates their ledgers."),
                 List.of(Settings.BOOKIE_RACKS));
         recover.addPositional(argument(
                         "0",
                         String.class,
                         "BOOKIE",
-                        "Its name, as headrace doctor shows it. Default: all that are not running.")
+                        "Bookie name, as shown by headrace doctor. Default: all bookies that are not" + " running.")
                 .toBuilder()
                 .arity("0..1")
                 .required(false)
                 .build());
         recover.addOption(OptionSpec.builder("--check")
                 .type(boolean.class)
-                .description("Changes nothing; exits with 1 unless all replicas exist and are verified.")
+                .description("Only checks replication. Exits with 1 unless all replicas exist and are verified.")
                 .build());
-        CommandSpec prune = command("prune", "Deletes the ledgers that a rebuild of partitions has abandoned.");
+        CommandSpec prune = command("prune", "Deletes the ledgers abandoned by a partition rebuild.");
         for (CommandSpec command : List.of(status, drain, weigh, rebalance, recover, prune)) {
-            command.addOption(ofCluster(Settings.ZOOKEEPER, "The cluster's ZooKeeper"))
+            command.addOption(ofCluster(Settings.ZOOKEEPER, "ZooKeeper connection string"))
                     .addOption(ofCluster(
-                            Settings.CLUSTER_CERTIFICATE,
-                            "If the cluster has access control: a certificate that its processes know"))
+                            Settings.CLUSTER_CERTIFICATE, "Cluster certificate, required if access control is enabled"))
                     .addOption(ofCluster(
-                            Settings.CLUSTER_TRUST, "Their authority, if it is not authority.pem beside that"));
+                            Settings.CLUSTER_TRUST, "Cluster CA, if not authority.pem next to the certificate"));
         }
         return cluster.addSubcommand("start", localCluster())
                 .addSubcommand(
@@ -201,7 +196,7 @@ final class CommandSpecs {
         return OptionSpec.builder("--" + setting.name())
                 .type(String.class)
                 .paramLabel(setting.label())
-                .description(about + " (also: " + setting.variable() + ").")
+                .description(about + " (env: " + setting.variable() + ").")
                 .build();
     }
 

@@ -22,13 +22,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code headrace debug bundle}: takes every setting that a server takes. */
+/** Implements {@code headrace debug bundle}, which accepts all server settings. */
 final class DebugCommand {
-    static final String ABOUT = "Collects diagnostics of a server into one file.";
+    static final String ABOUT = "Collects server diagnostics into one file.";
     static final String ABOUT_BUNDLE =
-            "Collects diagnostics of a server into one file: settings, health, metrics, threads, the doctor's findings,"
-                    + " names and sizes of its files. Run it on the machine of the server, with the server's settings."
-                    + " Secrets and the data of streams are left out.";
+            "Collects server diagnostics into one file: settings, health, metrics, a thread dump,"
+                    + " doctor findings, and file names and sizes. Run it on the server's machine with the"
+                    + " server's settings. Secrets and stream data are excluded.";
 
     private static final String FILE = "--file";
     private static final String CONTROLLER = "--controller";
@@ -39,14 +39,15 @@ final class DebugCommand {
 
     static CommandSpec with(CommandSpec command) {
         return CommandLogin.with(command)
-                .addOption(option(FILE, Path.class, "FILE", "File to write. Default: headrace-debug-TIME.zip."))
-                .addOption(option(LOG, Path.class, "FILE", "File with the log of the server (its standard error)."))
+                .addOption(option(FILE, Path.class, "FILE", "Output file. Default: headrace-debug-TIME.zip."))
+                .addOption(option(LOG, Path.class, "FILE", "Server log file (the server's standard error)."))
                 .addOption(option(
                         CONTROLLER,
                         Endpoint.class,
                         "HOST:PORT",
-                        "Controller of the server. Default: as the settings say."))
-                .addOption(option(HTTP, Endpoint.class, "HOST:PORT", "Its HTTP port. Default: as the settings say."));
+                        "Controller address. Default: derived from the settings."))
+                .addOption(
+                        option(HTTP, Endpoint.class, "HOST:PORT", "HTTP address. Default: derived from the settings."));
     }
 
     private static OptionSpec option(String name, Class<?> type, String label, String about) {
@@ -57,7 +58,7 @@ final class DebugCommand {
                 .build();
     }
 
-    /** Writes the file, and prints where it is and what is not in it. */
+    /** Writes the bundle, then prints its path and any omitted entries. */
     static void run(ParseResult command, Settings settings, Map<String, String> environment, PrintStream out)
             throws InterruptedException {
         String time = DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").format(LocalDateTime.now(ZoneOffset.UTC));
@@ -70,10 +71,10 @@ final class DebugCommand {
         try {
             List<String> missing = new Bundle(Version.current(), settings, environment, sources).write(file);
             out.println("wrote " + file.toAbsolutePath());
-            missing.forEach(part -> out.println("without " + part.strip()));
+            missing.forEach(part -> out.println("omitted " + part.strip()));
         } catch (IOException e) {
             throw CommandException.failed(
-                    file + " cannot be written (" + FileProblem.of(e) + "): choose another place with " + FILE);
+                    "cannot write " + file + " (" + FileProblem.of(e) + "); choose another path with " + FILE);
         }
     }
 

@@ -15,11 +15,11 @@ import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.status.NopStatusListener;
 
 /**
- * The log of all processes: everything goes to standard error, since standard output belongs to the READY line. To read the
- * same from a {@code logback.xml} would take a tenth of a server's start. Who names a file of his own with
- * {@code -Dlogback.configurationFile} gets what it says.
+ * The default logging configuration for all processes. Logs go to standard error because standard output is reserved
+ * for the READY line. Configured in code because parsing a {@code logback.xml} would take a tenth of the startup time.
+ * A file specified with {@code -Dlogback.configurationFile} takes precedence.
  *
- * <p>Logback finds this class by its name in {@code META-INF/services}.
+ * <p>Logback discovers this class through {@code META-INF/services}.
  */
 public final class DefaultLog extends ContextAwareBase implements Configurator {
     private static final String LINE = "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}: %msg";
@@ -48,7 +48,7 @@ public final class DefaultLog extends ContextAwareBase implements Configurator {
         root.setLevel(Level.WARN);
         root.addAppender(standardError(context, "stderr", LINE + "%n%rEx{full}"));
         context.getLogger(Logging.OURS).setLevel(Level.INFO);
-        // What storage says, without stack traces: with log-level=debug they are shown, see Logging.
+        // Storage libraries log without stack traces unless log-level=debug (see Logging).
         Logger storage = context.getLogger(Logging.STORAGE);
         storage.setLevel(Level.WARN);
         storage.setAdditive(false);

@@ -14,10 +14,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code headrace doctor}: takes every setting that a server takes. */
+/** Implements {@code headrace doctor}, which accepts all server settings. */
 final class DoctorCommand {
-    static final String ABOUT =
-            "Checks these settings, or a running server, for problems, and says what to do about them.";
+    static final String ABOUT = "Checks the configuration or a running server for problems and suggests remedies.";
 
     private static final String CONTROLLER = "--controller";
     private static final String OUTPUT = "--output";
@@ -31,23 +30,22 @@ final class DoctorCommand {
                 .addOption(OptionSpec.builder(CONTROLLER)
                         .type(Endpoint.class)
                         .paramLabel("HOST:PORT")
-                        .description(
-                                "Controller of a running server, to check it as a client sees it. Without this, checks"
-                                        + " whether a server with these settings would work on this machine.")
+                        .description("Controller address of a running server to check as a client. If"
+                                + " omitted, checks whether a server with these settings can run on this" + " machine.")
                         .build())
                 .addOption(OptionSpec.builder(OUTPUT)
                         .type(String.class)
                         .paramLabel("FORMAT")
-                        .description("table or json. Default: table")
+                        .description("Output format: table or json. Default: table.")
                         .build());
     }
 
-    /** Prints what is found; returns whether nothing of it is a problem. */
+    /** Prints the findings and returns true if there are no problems. */
     static boolean run(ParseResult command, Settings settings, Map<String, String> environment, PrintStream out)
             throws InterruptedException {
         String output = command.matchedOptionValue(OUTPUT, TABLE);
         if (!output.equals(TABLE) && !output.equals(JSON)) {
-            throw CommandException.badUsage(OUTPUT + " is table or json, not \"" + output + "\"");
+            throw CommandException.badUsage(OUTPUT + " must be table or json, got \"" + output + "\"");
         }
         Endpoint controller = command.matchedOptionValue(CONTROLLER, (Endpoint) null);
         Findings findings =

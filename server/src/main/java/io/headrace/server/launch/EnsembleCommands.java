@@ -25,21 +25,24 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** {@code headrace bookie} and {@code headrace zookeeper}: the storage of small clusters, from this distribution. */
+/**
+ * Implements {@code headrace bookie} and {@code headrace zookeeper}, which run the bundled storage services for small
+ * clusters.
+ */
 public final class EnsembleCommands {
     private static final Pattern SERVER = Pattern.compile("([1-9][0-9]{0,2})=([^:,\\s]+:[0-9]+:[0-9]+)");
 
     private EnsembleCommands() {}
 
     /**
-     * Starts a bookie; returns when it serves.
+     * Starts a bookie and blocks until it is serving.
      *
-     * @throws StartException if it cannot
+     * @throws StartException if startup fails
      */
     static Server<JsonObject> bookie(Settings settings, int port) {
         String zooKeeper = settings.get(Settings.ZOOKEEPER)
                 .orElseThrow(() -> new SettingsException(
-                        "say with --" + Settings.ZOOKEEPER.name() + " where the cluster's ZooKeeper is"));
+                        "the ZooKeeper address is required; specify it with --" + Settings.ZOOKEEPER.name()));
         InetAddress host = settings.get(Settings.HOST);
         String advertised = Exposure.of(settings).advertised();
         BookieOptions options = new BookieOptions(
@@ -57,16 +60,16 @@ public final class EnsembleCommands {
     }
 
     /**
-     * Starts a server of ZooKeeper; returns when it listens.
+     * Starts a ZooKeeper server and blocks until it is listening.
      *
-     * @param id its number among {@code servers}
-     * @param servers all of the ensemble, as {@code 1=host:port:port,2=...}; empty for one alone
-     * @throws StartException if it cannot
+     * @param id this server's ID in {@code servers}
+     * @param servers the ensemble members as {@code 1=host:port:port,2=...}, or empty for a single server
+     * @throws StartException if startup fails
      */
     public static Server<JsonObject> zooKeeper(Settings settings, int port, int id, String servers) {
         Map<Integer, String> parsed = parse(servers);
         if (!parsed.isEmpty() && !parsed.containsKey(id)) {
-            throw CommandException.badUsage("--id is " + id + ", and --servers has no server of that number");
+            throw CommandException.badUsage("--id " + id + " does not match any entry in --servers");
         }
         InetAddress host = reachable(settings);
         Optional<ProcessCertificate> certificate = ClusterSecurity.ofServer(settings);
@@ -83,7 +86,7 @@ public final class EnsembleCommands {
         InetAddress host = settings.get(Settings.HOST);
         if (host.isAnyLocalAddress()) {
             throw new SettingsException(Settings.HOST.name() + " is " + host.getHostAddress()
-                    + ", which no other machine could connect to: name one address of this machine");
+                    + ", which other machines cannot connect to; use a specific address of this machine");
         }
         var unused = Exposure.of(settings);
         return host;
@@ -94,16 +97,15 @@ public final class EnsembleCommands {
         for (String server : servers.isEmpty() ? new String[0] : servers.split(",", -1)) {
             Matcher matcher = SERVER.matcher(server.strip());
             if (!matcher.matches()) {
-                throw CommandException.badUsage(
-                        "--servers: \"" + server
-                                + "\" cannot be used; it must be a number and an address with two ports, such as 1=zk1:2888:3888");
+                throw CommandException.badUsage("invalid --servers entry \"" + server
+                        + "\"; expected ID=HOST:PORT:PORT, such as 1=zk1:2888:3888");
             }
             parsed.put(Integer.parseInt(matcher.group(1)), matcher.group(2));
         }
         return parsed;
     }
 
-    /** Settings that a command accepts beside its own options. */
+    /** Returns the settings that a command accepts in addition to its own options. */
     static List<Setting<?>> settings(boolean ofBookie) {
         return ofBookie
                 ? List.of(

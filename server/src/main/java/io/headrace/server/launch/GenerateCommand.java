@@ -8,23 +8,23 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/** {@code headrace generate ...}: files for monitoring a server. */
+/** Implements the {@code headrace generate} commands, which print monitoring files. */
 final class GenerateCommand {
     static final String ABOUT = "Prints files for monitoring a server.";
 
     record File(String about, Supplier<String> text) {}
 
     static final Map<String, File> FILES = new TreeMap<>(Map.of(
-            "grafana-dashboard", new File("Prints a dashboard for Grafana (JSON).", Dashboard::json),
-            "prometheus-alerts", new File("Prints alerting rules for Prometheus (YAML).", Alerts::yaml),
-            "metrics-page", new File("Prints the list of all metrics (Markdown).", MetricsPage::markdown)));
+            "grafana-dashboard", new File("Prints a Grafana dashboard (JSON).", Dashboard::json),
+            "prometheus-alerts", new File("Prints Prometheus alerting rules (YAML).", Alerts::yaml),
+            "metrics-page", new File("Prints the metrics reference (Markdown).", MetricsPage::markdown)));
 
     private GenerateCommand() {}
 
     static String text(String name) {
         File file = FILES.get(name);
         if (file == null) {
-            throw new IllegalArgumentException("there is no file " + name);
+            throw new IllegalArgumentException("unknown file: " + name);
         }
         return file.text().get();
     }

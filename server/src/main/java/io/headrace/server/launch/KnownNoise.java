@@ -9,12 +9,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps messages of libraries out of the log that look alarming but belong to normal runs. Each line is as narrow as
+ * Suppresses library log messages that look alarming but occur in normal operation. Each rule is as specific as
  * possible.
  */
 public final class KnownNoise extends Filter<ILoggingEvent> {
 
-    /** A message to leave out: its logger, how it starts, and the class of its exception or of a cause, empty for any. */
+    /**
+     * Matches a message by logger, prefix, and the class of its exception or any cause. An empty class name matches
+     * all.
+     */
     private record Line(String logger, String start, String cause) {
         Line(String logger, String start) {
             this(logger, start, "");
@@ -38,25 +41,24 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
     private static final String UNHANDLED = "Unhandled exception occurred in I/O thread";
 
     private static final List<Line> LINES = List.of(
-            // First start of a bookie: it looks for what is about to be created.
+            // On its first start, a bookie tries to read a file that it has not created yet.
             new Line("org.apache.bookkeeper.bookie.Journal", "Problems reading from file (this is okay"),
-            // First start of several bookies at once: one of them makes the paths in ZooKeeper, and the others find
-            // them.
+            // When new bookies start concurrently, one creates the ZooKeeper paths and the others find that they exist.
             new Line("org.apache.bookkeeper.discover.ZKRegistrationManager", "Ledger root path already exists"),
-            // First start of a cluster: the auditor has not checked the ledgers before.
+            // In a new cluster, the auditor has not checked the ledgers yet.
             new Line(
                     "org.apache.bookkeeper.meta.ZkLedgerUnderreplicationManager",
                     "checkAllLedgersCtimeZnode is not yet"),
-            // Every start: optional features that are not used here.
+            // Logged on every start for optional features that Headrace does not use.
             new Line("org.apache.zookeeper.server.ServerCnxnFactory", "maxCnxns is not configured"),
             new Line(
                     "org.apache.bookkeeper.client.RackawareEnsemblePlacementPolicyImpl",
                     "Failed to initialize DNS Resolver"),
-            // For each ledger whose bookie is lost, when another takes its place.
+            // Logged for each ledger when a lost bookie is replaced.
             new Line(
                     "org.apache.bookkeeper.client.TopologyAwareEnsemblePlacementPolicy",
                     "Cannot resolve bookieId to a network address"),
-            // Some starts of ZooKeeper: whoever looks whether it listens has gone before it has read its data.
+            // During ZooKeeper startup, a port probe may disconnect before the server has loaded its data.
             new Line(
                     "org.apache.zookeeper.server.WorkerService",
                     "Unexpected exception",
@@ -65,24 +67,23 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
                     "io.netty.util.concurrent.DefaultPromise",
                     "An exception was thrown by org.apache.zookeeper.server.NettyServerCnxnFactory$CertificateVerifier",
                     "java.lang.NullPointerException"),
-            // Each time that somebody looks whether an encrypted ZooKeeper listens. Who was refused has another line,
-            // with the reason.
+            // Logged for every port probe of a TLS-enabled ZooKeeper. Rejected clients are logged separately with the
+            // reason.
             new Line("org.apache.zookeeper.server.NettyServerCnxnFactory", "Unsuccessful handshake with session"),
-            // After a kill: the last transaction, which was not acknowledged, may be incomplete.
+            // After a kill, the last (unacknowledged) transaction may be incomplete.
             new Line("org.apache.zookeeper.server.persistence.Util", "Last transaction was partial"),
-            // At a bookie, when a node has ended before it had read all answers; with and without Netty's native
-            // transport.
+            // Logged by a bookie when a node exits with unread responses (native and NIO transport).
             new Line(BOOKIE_CONNECTION, UNHANDLED, "io.netty.channel.unix.Errors$NativeIoException"),
             new Line(BOOKIE_CONNECTION, UNHANDLED, "java.net.SocketException"),
-            // Some shutdowns: a connection that comes in while its port is being closed is closed, too.
+            // During shutdown, a connection may be accepted while the listener is closing.
             new Line(
                     "io.netty.bootstrap.ServerBootstrap",
                     "Failed to register an accepted channel",
                     "java.lang.IllegalStateException"),
-            // Every shutdown of a bookie: the idle worker of AutoRecovery is stopped by an interrupt.
+            // Every bookie shutdown interrupts the idle AutoRecovery worker.
             new Line(REPLICATION, "Interrupted"),
             new Line(REPLICATION, "UnavailableException", "java.lang.InterruptedException"),
-            // Every shutdown: two threads of the bookie both shut it down, and the second finds that done.
+            // On every shutdown, two threads stop the bookie, and the second finds it already stopped.
             new Line("org.apache.bookkeeper.client.BookKeeper", "The mainWorkerPool did not shutdown cleanly"),
             new Line("org.apache.bookkeeper.bookie.BookieImpl", "Got Exception while trying to shutdown", REJECTED),
             new Line("org.apache.bookkeeper.bookie.BookieThread", "Uncaught exception in thread", REJECTED));

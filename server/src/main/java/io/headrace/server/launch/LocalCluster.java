@@ -29,17 +29,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code headrace cluster start}: a whole cluster on this machine, to try it. ZooKeeper, three bookies and three nodes are
- * processes of their own, so each may be killed to see what happens. They end with this process.
+ * Implements {@code headrace cluster start}, which runs a trial cluster on this machine. ZooKeeper, three bookies and
+ * three nodes run as separate processes, so each can be killed to observe failover. They exit with this process.
  */
 final class LocalCluster {
     static final String ABOUT =
-            "Runs a cluster on this machine until it is stopped: ZooKeeper, three bookies and three nodes, each a process.";
+            "Runs a local cluster with ZooKeeper, three bookies and three nodes, each in a separate" + " process.";
 
-    /** Where its data is, unless another directory is named. */
+    /** Default data directory. */
     static final String DATA = "data-cluster";
 
-    /** Settings that it accepts. */
+    /** Settings accepted by this command. */
     static final List<Setting<?>> SETTINGS = List.of(
             Settings.CONTROLLER_PORT,
             Settings.STORE_PORT,
@@ -55,19 +55,21 @@ final class LocalCluster {
     private static final Logger LOG = LoggerFactory.getLogger(LocalCluster.class);
     private static final int MEMBERS = 3;
 
-    /** How long members of a kind may take to end, before they are killed; that loses nothing. */
+    /** Grace period for each group of members to exit before they are killed. Killing them loses no data. */
     private static final long END_SECONDS = 3;
 
     private static final String READY = "READY ";
     private static final String TLS = "tls://";
 
-    /** Property of members: the process that has started them. */
+    /** System property that passes the parent process ID to members. */
     static final String PARENT = "headrace.cluster.parent";
 
-    /** Ctrl-C reaches all processes of a terminal. It is ignored by the members, which are ended in order. */
+    /**
+     * Command prefix that ignores SIGINT. Ctrl-C signals the whole process group, but members must be stopped in order.
+     */
     private static final List<String> APART = List.of("sh", "-c", "trap '' INT; exec \"$0\" \"$@\"");
 
-    /** Seven processes share what one server has. */
+    /** Small memory limits, because seven processes share one machine. */
     private static final List<String> MEMORY = List.of("-Xms32m", "-Xmx384m", "-XX:MaxDirectMemorySize=384m");
 
     private final Settings settings;
@@ -75,7 +77,7 @@ final class LocalCluster {
     private final Path directory;
     private final Set<Integer> ports = new HashSet<>();
 
-    /** What all members are told about access control. */
+    /** Security arguments passed to all members. */
     private List<String> security = List.of();
 
     private volatile boolean isEnding;
@@ -87,16 +89,16 @@ final class LocalCluster {
     }
 
     /**
-     * Starts everything; returns when it serves.
+     * Starts all members and blocks until the cluster is serving.
      *
-     * @param directory for all data and logs
-     * @throws StartException if it cannot; nothing is left running
+     * @param directory the directory for all data and logs
+     * @throws StartException if startup fails, after stopping any members already started
      */
     static Server<Addresses> start(Settings settings, Path directory) {
         return Server.start(started -> new LocalCluster(settings, directory, started).start());
     }
 
-    /** Ends this process, a member of such a cluster, together with the one that has started it. */
+    /** Makes this member process exit when its parent exits. */
     static void follow(long parent) {
         var unused = ProcessHandle.of(parent)
                 .map(ProcessHandle::onExit)
@@ -106,7 +108,7 @@ final class LocalCluster {
 
     private Addresses start() throws IOException, InterruptedException {
         if (settings.get(Settings.TIER2).filter(Settings.NO_TIER2::equals).isPresent()) {
-            throw new StartException("a cluster needs long-term storage: give --tier2 an address, or omit it");
+            throw new StartException("a cluster requires long-term storage; set --tier2 to a URI or omit it");
         }
         Files.createDirectories(directory);
         if (settings.get(Settings.SECURITY) == Settings.Security.ON) {
@@ -132,15 +134,15 @@ final class LocalCluster {
         for (Member node : nodes) {
             addresses.add(awaitReady(node));
         }
-        LOG.info("the cluster's ZooKeeper is at {}; data and logs are in {}", zooKeeper, directory);
-        // Clients want the scheme once, before the first of several controllers.
+        LOG.info("Cluster ZooKeeper is at {}; data and logs are in {}", zooKeeper, directory);
+        // Clients expect the scheme only before the first controller address.
         String controllers = all("controller", addresses).replace("," + TLS, ",");
         JsonObject more = addresses.get(0).copy();
         List.of("controller", "store", "http").forEach(more::remove);
         return new Addresses(controllers, all("store", addresses), all("http", addresses), more);
     }
 
-    /** A list for members of one kind, which are ended together. */
+    /** Registers a group of members that are stopped together. */
     private List<Member> members(String kind) {
         return started.add(kind, new ArrayList<>(), this::end);
     }
@@ -154,7 +156,7 @@ final class LocalCluster {
                 "--zookeeper",
                 zooKeeper,
                 "--bookies",
-                // Of three bookies one may fail and still leave two to write to.
+                // With an ensemble of two, writes continue if one of the three bookies fails.
                 "2/2/2",
                 "--tier2",
                 settings.get(Settings.TIER2)
@@ -176,7 +178,7 @@ final class LocalCluster {
                 freePort());
     }
 
-    /** The nodes listen on the ports that are set, and those that follow; on free ones if that is 0. */
+    /** Returns the configured port plus the node index, or a free port if the configured port is 0. */
     private String port(int first, int index) throws IOException {
         return first == 0 ? freePort() : Integer.toString(first + index);
     }
@@ -202,7 +204,7 @@ final class LocalCluster {
 
     private record Member(String name, Process process, Path log) {}
 
-    /** Starts another process of this program, with a directory and a log of its own. */
+    /** Starts a member process with its own data directory and log file. */
     private Member begin(String name, String... arguments) throws IOException {
         Path log = directory.resolve(name + ".log");
         List<String> command = new ArrayList<>(APART);
@@ -217,12 +219,12 @@ final class LocalCluster {
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")))
                 .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()));
-        // Settings in the environment are for this command; what its members need of them is on their command lines.
+        // Members must not inherit this command's settings; they receive theirs as arguments.
         builder.environment().keySet().removeIf(variable -> variable.startsWith("HEADRACE_"));
         Member member = new Member(name, builder.start(), log);
         var unused = member.process.onExit().thenAccept(ended -> {
             if (!isEnding) {
-                LOG.warn("{} has ended with exit code {}; its log is {}", name, ended.exitValue(), log);
+                LOG.warn("Process {} exited with code {}; see {}", name, ended.exitValue(), log);
             }
         });
         return member;
@@ -234,7 +236,7 @@ final class LocalCluster {
             String line = output.readLine();
             if (line == null || !line.startsWith(READY)) {
                 throw new StartException(
-                        member.name + " did not start: " + lastLine(member.log) + " (more in " + member.log + ")");
+                        member.name + " failed to start: " + lastLine(member.log) + " (see " + member.log + ")");
             }
             return new JsonObject(line.substring(READY.length()));
         }
@@ -242,7 +244,7 @@ final class LocalCluster {
 
     private static String lastLine(Path log) throws IOException {
         List<String> lines = Files.readAllLines(log);
-        return lines.isEmpty() ? "it said nothing" : lines.get(lines.size() - 1);
+        return lines.isEmpty() ? "no log output" : lines.get(lines.size() - 1);
     }
 
     private void end(List<Member> members) throws InterruptedException {

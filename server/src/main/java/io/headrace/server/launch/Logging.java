@@ -13,24 +13,24 @@ import java.util.Iterator;
 import java.util.logging.LogManager;
 import org.slf4j.LoggerFactory;
 
-/** Changes the log of this process from what {@link DefaultLog} says. */
+/** Adjusts the logging configuration created by {@link DefaultLog}. */
 final class Logging {
     static final String OURS = "io.headrace";
     static final String STORAGE = "org.apache";
 
     private Logging() {}
 
-    /** For client commands, which report failures themselves. */
+    /** Reduces logging for client commands, which report failures themselves. */
     static void silence() {
         level(Settings.LogLevel.ERROR);
         if (LoggerFactory.getLogger("io.vertx") instanceof Logger library) {
             library.setLevel(Level.ERROR);
         }
-        // If the launcher has switched SLF4J off, Vert.x logs through the JDK.
+        // If the launcher has disabled SLF4J, Vert.x falls back to JDK logging.
         LogManager.getLogManager().reset();
     }
 
-    /** For commands that expect storage failures and report them in their own output. */
+    /** Disables storage logging for commands that expect storage failures and report them in their output. */
     static void silenceStorage() {
         if (LoggerFactory.getLogger(STORAGE) instanceof Logger storage) {
             storage.detachAndStopAllAppenders();
@@ -48,7 +48,7 @@ final class Logging {
         }
     }
 
-    /** How each line looks from here on. */
+    /** Sets the format of subsequent log messages. */
     static void format(Settings.LogFormat format) {
         if (format == Settings.LogFormat.JSON
                 && LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof Logger root
@@ -66,7 +66,7 @@ final class Logging {
         });
     }
 
-    /** Writes each message as one JSON object on a line, with its exception if it has one. */
+    /** Creates an encoder that writes each message, including any exception, as one line of JSON. */
     static JsonEncoder json(Context context) {
         JsonEncoder encoder = new JsonEncoder();
         encoder.setContext(context);

@@ -54,7 +54,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** The command line. */
+/** The command-line entry point. */
 public final class Main {
     static final String STANDALONE = "standalone";
     static final String PREPARE = "prepare";
@@ -68,7 +68,7 @@ public final class Main {
     private final PrintStream err;
     private final Map<String, String> environment;
 
-    /** A command line with its standard streams and environment variables. */
+    /** Creates a CLI that uses the given standard streams and environment variables. */
     public Main(InputStream in, PrintStream out, PrintStream err, Map<String, String> environment) {
         this.console = new Console(in, out, err, environment);
         this.out = out;
@@ -78,7 +78,7 @@ public final class Main {
 
     public static void main(String[] arguments) {
         PrintStream out = utf8(FileDescriptor.out);
-        // Nothing but what this class prints reaches standard output: libraries chat there.
+        // Discard library writes to System.out so that standard output contains only command output.
         System.setOut(new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
         Preload preload = Preloads.begin(arguments);
         Thread.setDefaultUncaughtExceptionHandler(
@@ -90,13 +90,15 @@ public final class Main {
         System.exit(new Main(System.in, out, utf8(FileDescriptor.err), System.getenv()).run(preload, arguments));
     }
 
-    /** Always UTF-8, whatever the locale of this machine: events are bytes, and charts are drawn with more than ASCII. */
+    /**
+     * Opens a UTF-8 stream regardless of the locale, because events are raw bytes and charts use non-ASCII characters.
+     */
     private static PrintStream utf8(FileDescriptor descriptor) {
         return new PrintStream(
                 new BufferedOutputStream(new FileOutputStream(descriptor)), true, StandardCharsets.UTF_8);
     }
 
-    /** Runs one command to its end and returns the exit code. */
+    /** Runs a command to completion and returns the exit code. */
     public int run(String... arguments) {
         return run(Preload.NONE, arguments);
     }
@@ -111,8 +113,8 @@ public final class Main {
         return ClientCommands.prepare(new CommandLine(CommandSpecs.of(console, arguments)))
                 .setOut(new PrintWriter(out, true, StandardCharsets.UTF_8))
                 .setErr(new PrintWriter(err, true, StandardCharsets.UTF_8))
-                // No lambdas: the JVM's archive of classes would leave out these interfaces of picocli, and what
-                // implements them.
+                // With lambdas, the class data sharing archive would omit these picocli interfaces and their
+                // implementations.
                 .setExecutionStrategy(new IExecutionStrategy() {
                     @Override
                     public int execute(ParseResult parsed) {
@@ -147,7 +149,7 @@ public final class Main {
         return BAD_USAGE;
     }
 
-    /** One command; returns the exit code. */
+    /** A command that returns an exit code. */
     @FunctionalInterface
     private interface Command {
         int run() throws InterruptedException;
@@ -194,7 +196,7 @@ public final class Main {
             }
             case "doctor" -> {
                 Settings settings = settings(command);
-                Logging.level(Settings.LogLevel.ERROR); // what goes wrong is among the findings
+                Logging.level(Settings.LogLevel.ERROR); // Failures are reported as findings.
                 return DoctorCommand.run(command, settings, environment, out) ? 0 : FAILED;
             }
             default -> out.print(SampleFile.text());
@@ -203,8 +205,8 @@ public final class Main {
     }
 
     private int standalone(Settings settings) throws InterruptedException {
-        // The ports open first, since clients may be waiting. Setting up logging alone takes longer than everything up
-        // to here.
+        // Open the ports first because clients may be waiting. Logging setup alone takes longer than all preceding
+        // steps.
         OpenPorts ports = OpenPorts.of(settings, Faces.PORTS);
         log(settings);
         serve(Standalone.start(settings, ports), settings);
@@ -222,7 +224,7 @@ public final class Main {
             return BAD_USAGE;
         } catch (StartException | ClusterException | LogException e) {
             err.println("headrace: " + e.getMessage());
-            LoggerFactory.getLogger(Main.class).debug("start failed", e);
+            LoggerFactory.getLogger(Main.class).debug("Startup failed", e);
             return FAILED;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -263,7 +265,7 @@ public final class Main {
     }
 
     private void serve(Server<Addresses> server, Settings settings) throws InterruptedException {
-        // Whoever asks later why the system has ended the server looks into its log.
+        // Log resource warnings to help diagnose a later kill by the operating system.
         for (Finding finding : Doctor.examineProcess(settings).all()) {
             if (finding.level() != Finding.Level.OK) {
                 LoggerFactory.getLogger(Main.class).warn("{}; {}", finding.found(), finding.advice());
@@ -304,7 +306,7 @@ public final class Main {
         }
         String zooKeeper = settings.get(Settings.ZOOKEEPER)
                 .orElseThrow(() -> new SettingsException(
-                        "say with --" + Settings.ZOOKEEPER.name() + " where the cluster's ZooKeeper is"));
+                        "the ZooKeeper address is required; specify it with --" + Settings.ZOOKEEPER.name()));
         Optional<ProcessCertificate> certificate = ClusterSecurity.of(settings);
         ClusterCommands commands = new ClusterCommands(zooKeeper, out);
         switch (command.commandSpec().name()) {
@@ -329,7 +331,7 @@ public final class Main {
             default -> {
                 int weight = command.matchedPositionalValue(1, -1);
                 if (weight < 0 || weight > 100) {
-                    throw CommandException.badUsage("a weight is a whole number from 0 to 100");
+                    throw CommandException.badUsage("weight must be between 0 and 100, got " + weight);
                 }
                 commands.weigh(command.matchedPositionalValue(0, ""), weight);
             }
@@ -350,28 +352,29 @@ public final class Main {
             return incomplete(group);
         }
         Settings settings = settings(group.subcommand());
-        Logging.level(Settings.LogLevel.ERROR); // what goes wrong is in the file
+        Logging.level(Settings.LogLevel.ERROR); // Failures are recorded in the bundle.
         DebugCommand.run(group.subcommand(), settings, environment, out);
         return 0;
     }
 
-    /** Does what servers and commands usually do. Nothing of it is printed. */
+    /** Silently exercises common server and CLI code paths so that their classes are archived. */
     private void prepare() {
         Logging.level(Settings.LogLevel.ERROR);
         PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
         try {
             String libraries = System.getProperty("java.library.path");
-            // The launcher has put the place for it first.
+            // The launcher puts the target directory first in the library path.
             RocksCheckpointStore.unpackLibrary(
                     Path.of(libraries.substring(0, libraries.indexOf(File.pathSeparatorChar))));
         } catch (IOException e) {
-            LoggerFactory.getLogger(Main.class).error("Each start will have to unpack the library of RocksDB", e);
+            LoggerFactory.getLogger(Main.class)
+                    .error("Failed to unpack the RocksDB library; it will be unpacked on every start", e);
         }
         Main commands = new Main(InputStream.nullInputStream(), nowhere, nowhere, environment);
         try (ThrowawayServer server = ThrowawayServer.start()) {
             String controller = server.addresses().controller();
             Demo.run(Endpoint.parse(controller), nowhere);
-            // As from main, so that the classes of a preload are archived, too.
+            // Use a preload as main does, so that its classes are also archived.
             commands.run(Preloads.begin("scope"), "scope", "list", "--controller", controller);
             commands.run("stream", "list", Demo.SCOPE, "--controller", controller);
             var unused = Doctor.examineProcess(Settings.resolve(Map.of(), Map.of(), null));
@@ -387,13 +390,14 @@ public final class Main {
                     "--user=" + login.getString("user"),
                     "--password-file=" + login.getString("passwordFile"));
         } catch (StartException e) {
-            // Such as without keytool: other starts are faster all the same.
-            LoggerFactory.getLogger(Main.class).error("Starts with access control will not be faster", e);
+            // Fails if keytool is missing, for example. The archive still speeds up unsecured starts.
+            LoggerFactory.getLogger(Main.class)
+                    .error("Failed to archive the security classes; startup with access control will be slower", e);
         }
     }
 
     private boolean demo(ParseResult command) {
-        Logging.level(Settings.LogLevel.WARN); // the screen belongs to the demonstration
+        Logging.level(Settings.LogLevel.WARN); // Keep the demo output readable.
         Endpoint controller = command.matchedOptionValue("--controller", (Endpoint) null);
         if (controller != null) {
             return Demo.run(controller, out);

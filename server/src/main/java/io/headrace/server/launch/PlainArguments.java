@@ -9,17 +9,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Arguments that only set values, as {@code --name value}, parsed without the command line library. A server is nearly
- * always restarted with such arguments, and loading that library would delay its start.
+ * Simple {@code --name value} arguments, parsed without picocli. Servers are almost always restarted with such
+ * arguments, and loading picocli would delay startup.
  *
- * @param values by the settings' names
- * @param file the configuration file, if one is named
+ * @param values the values by setting name
+ * @param file the configuration file, or null if not specified
  */
 record PlainArguments(Map<String, String> values, @Nullable Path file) {
     private static final String FILE = "config";
     private static final String OPTION = "--";
 
-    /** Parses the arguments; null if that needs the command line library. */
+    /** Parses the arguments, or returns null if they require picocli. */
     static @Nullable PlainArguments of(List<String> arguments, List<Setting<?>> known) {
         Map<String, String> values = new HashMap<>();
         for (int i = 0; i < arguments.size(); i += 2) {
@@ -38,7 +38,7 @@ record PlainArguments(Map<String, String> values, @Nullable Path file) {
         return new PlainArguments(values, file == null ? null : Path.of(file));
     }
 
-    /** Whether a value is empty, quoted, another option, or names a file with arguments. */
+    /** Returns whether a value is empty, quoted, another option, or an argument file reference. */
     private static boolean isSpecial(String value) {
         return value.isEmpty() || "-@\"'".indexOf(value.charAt(0)) >= 0;
     }

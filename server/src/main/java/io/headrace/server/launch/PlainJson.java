@@ -6,8 +6,8 @@ import io.vertx.core.spi.JsonFactory;
 import io.vertx.core.spi.json.JsonCodec;
 
 /**
- * JSON for Vert.x without the part of Jackson that maps it to classes, which Vert.x would load at each start if it is there.
- * Vert.x finds this class by its name in {@code META-INF/services}.
+ * Provides a Vert.x JSON codec without Jackson Databind, which Vert.x would otherwise load on every start if present.
+ * Vert.x discovers this class through {@code META-INF/services}.
  */
 public final class PlainJson implements JsonFactory {
     @Override

@@ -7,9 +7,9 @@ import io.headrace.server.Preload;
 import java.net.URI;
 import java.util.Set;
 
-/** What each command loads while its command line is read. */
+/** Selects the libraries to preload for a command while its arguments are parsed. */
 final class Preloads {
-    /** Commands that make a client, and are over in a moment. */
+    /** Short-lived commands that create a client. */
     private static final Set<String> SHORT = Set.of("kvt", "reader-group", "scope", "stream", "transaction");
 
     private static final Set<String> SERVERS = Set.of(Main.STANDALONE, "server", "bookie", "zookeeper");
@@ -24,14 +24,17 @@ final class Preloads {
         return SERVERS.contains(command) ? Preload.begin(Preloads::jars) : Preload.NONE;
     }
 
-    /** Initializes Netty, Vert.x and Protobuf. A client connects when it is first asked for something, which this one never is. */
+    /** Initializes Netty, Vert.x and Protobuf. The client connects lazily, so no connection is attempted. */
     private static void client() {
         Logging.silence();
         HeadraceClient.connect(URI.create("tcp://127.0.0.1:1")).close();
         var unused = StreamInfo.getDefaultInstance().toByteArray();
     }
 
-    /** Opens all jars by a search in vain, before the first {@code ServiceLoader} has to. Initializes no library. */
+    /**
+     * Opens all jars ahead of the first {@code ServiceLoader} by looking up a nonexistent resource. Does not initialize
+     * any library.
+     */
     private static void jars() {
         var unused = ClassLoader.getSystemResource("META-INF/services/none");
     }

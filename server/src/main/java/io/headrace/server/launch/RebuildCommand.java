@@ -11,7 +11,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code headrace cluster rebuild}. */
+/** Implements {@code headrace cluster rebuild}. */
 final class RebuildCommand {
     static final String NAME = "rebuild";
     static final String ABOUT = "Rebuilds partitions, or a whole cluster, from long-term storage.";
@@ -45,7 +45,8 @@ final class RebuildCommand {
                         .build())
                 .addOption(OptionSpec.builder(APPLY)
                         .type(boolean.class)
-                        .description("Perform the rebuild. Without this option the command only previews the losses.")
+                        .description("Performs the rebuild. Without this option, the command only previews the data"
+                                + " loss.")
                         .build());
     }
 

@@ -1,14 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.launch;
 
-/** The end of the process by a signal. */
+/** Registers JVM shutdown hooks. */
 final class Shutdown {
     private Shutdown() {}
 
-    /**
-     * Has {@code end} called when the process is told to end. If that has happened already, calls it at once and returns
-     * false.
-     */
+    /** Runs {@code end} on JVM shutdown. If shutdown has already begun, runs it immediately and returns false. */
     static boolean addHook(Runnable end) {
         try {
             Runtime.getRuntime().addShutdownHook(new Thread(end, "shutdown"));

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A server in this process, on free ports and a temporary data directory that is removed at the end. */
+/** An in-process server that uses free ports and a temporary data directory, which is deleted on close. */
 final class ThrowawayServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ThrowawayServer.class);
 
@@ -33,12 +33,12 @@ final class ThrowawayServer implements AutoCloseable {
         this.data = data;
     }
 
-    /** @throws StartException if it cannot start */
+    /** @throws StartException if startup fails */
     static ThrowawayServer start() {
         return start(Map.of());
     }
 
-    /** One that asks who its clients are. */
+    /** Starts a server with access control enabled. */
     static ThrowawayServer startSecured() {
         return start(Map.of("security", "on"));
     }
@@ -49,8 +49,8 @@ final class ThrowawayServer implements AutoCloseable {
             data = Files.createTempDirectory("headrace-demo");
         } catch (IOException e) {
             throw new StartException(
-                    "no temporary directory can be made in " + System.getProperty("java.io.tmpdir") + " ("
-                            + FileProblem.of(e) + "): choose another place with -Djava.io.tmpdir=DIR in "
+                    "cannot create a temporary directory in " + System.getProperty("java.io.tmpdir") + " ("
+                            + FileProblem.of(e) + "); choose another location with -Djava.io.tmpdir=DIR in "
                             + Variables.JAVA_OPTS,
                     e);
         }
@@ -85,7 +85,7 @@ final class ThrowawayServer implements AutoCloseable {
                 Files.delete(file);
             }
         } catch (IOException | UncheckedIOException e) {
-            LOG.warn("{} could not be removed: {}", directory, e.toString());
+            LOG.warn("Failed to delete {}: {}", directory, e.toString());
         }
     }
 }

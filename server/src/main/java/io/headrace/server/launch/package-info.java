@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The command line of servers and their operators: {@code Main} reads it and runs a command on the thread that called it.
- * Meanwhile a {@code Preload} loads libraries on a thread of its own. The commands for users are in {@code cli}.
+ * The entry point and the server and operator commands. {@code Main} parses the arguments and runs the command on the
+ * calling thread, while a {@code Preload} loads libraries in the background. Client commands are in {@code cli}.
  *
- * <p><b>Each machine prepares its own class data</b> ({@code headrace prepare}, with the JVM's class data sharing). Half of
- * a start was loading nine thousand classes. The JVM only takes a file that it has made itself.
+ * <p><b>Each machine builds its own class data sharing archive</b> ({@code headrace prepare}), because a JVM accepts
+ * only archives that it created. Without the archive, loading 9,000 classes took half of the startup time.
  *
- * <p>This package must not be used by any other.
+ * <p>No other package may depend on this one.
  */
 @NullMarked
 package io.headrace.server.launch;

@@ -12,14 +12,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Alerting rules for Prometheus. */
+/** Generates the Prometheus alerting rules. */
 public final class Alerts {
 
     /**
-     * One rule.
+     * An alerting rule.
      *
-     * @param after how long the condition must have held
-     * @param isUrgent whether clients notice
+     * @param after how long the condition must hold before the alert fires
+     * @param isUrgent whether clients are affected
      */
     private record Rule(String name, String condition, String after, boolean isUrgent, String meaning) {}
 
@@ -29,77 +29,77 @@ public final class Alerts {
                     value(Metric.NODE_READY) + " == 0",
                     "1m",
                     true,
-                    "A node is not ready; /health says why"),
+                    "A node is not ready; see /health for the cause"),
             new Rule(
                     "HeadraceGone",
                     "up == 0 and on (job, instance) last_over_time(" + value(Metric.NODE_READY) + "[1d])",
                     "1m",
                     true,
-                    "A node does not answer"),
+                    "A node is not responding"),
             new Rule(
                     "HeadracePartitionsFail",
                     "increase(" + value(Metric.PARTITION_ATTEMPTS) + "[10m]) > 5",
                     "0m",
                     true,
-                    "A partition is opened again and again; the log of the node says why"),
+                    "A partition is being reopened repeatedly; check the node log"),
             new Rule(
                     "HeadraceStreamsFull",
                     "max by (instance) (" + value(Metric.PARTITION_HEAP_RATIO) + ") > 0.7",
                     "5m",
                     false,
-                    "There is little room for more streams: delete some, or give the server a larger heap"),
+                    "Stream metadata is approaching its heap limit; delete streams or increase the heap" + " size"),
             new Rule(
                     "HeadraceLogSlow",
                     quantile(0.99, Metric.LOG_APPEND_SECONDS) + " > 0.5",
                     "10m",
                     true,
-                    "One frame of a hundred takes half a second to be durable: look at the disks of the bookies"),
+                    "The p99 log append latency exceeds 500 ms; check the bookie disks"),
             new Rule(
                     "HeadraceReadersBehind",
                     value(Metric.READER_GROUP_BEHIND_SECONDS) + " > 900",
                     "5m",
                     false,
-                    "A reader group is a quarter of an hour behind; headrace reader-group describe says where"),
+                    "Reader group lag exceeds 15 minutes; see headrace reader-group describe"),
             new Rule(
                     "HeadraceDiskShort",
                     value(Metric.LOG_DISK_FREE_BYTES) + " < 2e9",
                     "5m",
                     true,
-                    "The disk of the log is nearly full; with less, writers wait"),
+                    "The log disk is nearly full; writers will be blocked if free space keeps falling"),
             new Rule(
                     "HeadraceWritersWait",
                     value(Metric.STORAGE_HOLDS_WRITERS) + " > 0",
                     "0m",
                     true,
-                    "Writers wait for long-term storage"),
+                    "Writers are blocked by the long-term storage backlog"),
             new Rule(
                     "HeadraceCommandsLost",
                     rate(Metric.BUS_LOST) + " > 0",
                     "5m",
                     true,
-                    "Commands to other nodes are given up: can all nodes reach each other?"),
+                    "Commands to other nodes are being dropped; check connectivity between nodes"),
             new Rule(
                     "HeadraceNodeUnreachable",
                     value(Metric.CLUSTER_UNREACHABLE_NODES) + " > 0",
                     "1m",
                     true,
-                    "A node cannot reach another at its advertised address; headrace cluster status says which"),
+                    "A node cannot reach another node at its advertised address; see headrace cluster" + " status"),
             new Rule(
                     "HeadraceClockDiffers",
                     "abs(" + value(Metric.CLUSTER_CLOCK_AHEAD_SECONDS) + ") > " + Clocks.TOLERANCE.toSeconds(),
                     "5m",
                     false,
-                    "The clock of a node differs from that of ZooKeeper"),
+                    "Clock skew detected between a node and ZooKeeper"),
             new Rule(
                     "HeadraceLoopsLate",
                     "max by (instance) (" + value(Metric.LOOP_LAG_SECONDS) + ") > 1",
                     "5m",
                     false,
-                    "An event loop is late by more than a second: the node has too much to do, or its machine has"));
+                    "Event loop lag exceeds one second; the node or its machine is overloaded"));
 
     private Alerts() {}
 
-    /** As Prometheus reads it, in YAML. */
+    /** Returns the rules as a Prometheus YAML file. */
     public static String yaml() {
         StringBuilder out = new StringBuilder("groups:\n  - name: headrace\n    rules:\n");
         List<Rule> rules = new ArrayList<>(ALL);
@@ -130,7 +130,7 @@ public final class Alerts {
                 kind.summary() + ": " + kind.remedy());
     }
 
-    /** Quotes a text for YAML: within single quotes only the quote itself needs escaping. */
+    /** Quotes a string for YAML. Within single quotes, only the quote character needs escaping. */
     private static String quoted(String text) {
         return "'" + text.replace("'", "''") + "'";
     }

@@ -12,7 +12,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 
-/** A dashboard for Grafana. */
+/** Generates the Grafana dashboard. */
 public final class Dashboard {
     private static final int COLUMNS = 3;
     private static final int WIDTH = 24 / COLUMNS;
@@ -21,7 +21,7 @@ public final class Dashboard {
 
     private record Row(String title, List<Panel> panels) {}
 
-    /** @param unit as Grafana names it */
+    /** @param unit the Grafana unit ID */
     private record Panel(String title, String unit, List<Line> lines) {
         Panel(String title, String unit, Line... lines) {
             this(title, unit, List.of(lines));
@@ -41,64 +41,59 @@ public final class Dashboard {
                             new Panel("Events written", "cps", new Line(rate(Metric.STORE_EVENTS))),
                             new Panel("Bytes written", "Bps", new Line(rate(Metric.STORE_APPENDED_BYTES))),
                             new Panel("Bytes read", "Bps", new Line(rate(Metric.STORE_READ_BYTES))),
-                            new Panel("Connections to stores", "short", new Line(value(Metric.STORE_CONNECTIONS))),
+                            new Panel("Segment store connections", "short", new Line(value(Metric.STORE_CONNECTIONS))),
                             new Panel(
-                                    "Refused by stores",
+                                    "Rejected segment store requests",
                                     "cps",
                                     new Line(rateBy(Metric.STORE_REFUSALS, "reply"), "{{reply}}")),
                             new Panel(
-                                    "Connections ended by an error",
-                                    "cps",
-                                    new Line(rate(Metric.STORE_CLOSED_BY_ERROR))),
-                            new Panel("Calls to controllers", "cps", new Line(rate(Metric.CONTROLLER_CALLS))),
+                                    "Connections closed on error", "cps", new Line(rate(Metric.STORE_CLOSED_BY_ERROR))),
+                            new Panel("Controller calls", "cps", new Line(rate(Metric.CONTROLLER_CALLS))),
                             new Panel(
-                                    "Calls that failed",
+                                    "Failed controller calls",
                                     "cps",
                                     new Line(rateBy(Metric.CONTROLLER_FAILURES, "status"), "{{status}}")),
-                            new Panel("Connections paused", "cps", new Line(rate(Metric.STORE_PAUSES))),
+                            new Panel("Connection pauses", "cps", new Line(rate(Metric.STORE_PAUSES))),
                             new Panel(
-                                    "Unread by reader groups",
+                                    "Reader group lag (bytes)",
                                     "bytes",
                                     new Line(value(Metric.READER_GROUP_UNREAD_BYTES), "{{group}}")),
                             new Panel(
-                                    "Reader groups are behind by",
+                                    "Reader group lag (time)",
                                     "s",
                                     new Line(value(Metric.READER_GROUP_BEHIND_SECONDS), "{{group}}")),
+                            new Panel("Mirror lag", "s", new Line(value(Metric.MIRROR_BEHIND_SECONDS), "{{stream}}")),
                             new Panel(
-                                    "Mirrored streams are behind by",
-                                    "s",
-                                    new Line(value(Metric.MIRROR_BEHIND_SECONDS), "{{stream}}")),
-                            new Panel(
-                                    "Answers over HTTP",
+                                    "HTTP responses",
                                     "cps",
                                     new Line(rateBy(Metric.HTTP_RESPONSES, "class"), "{{class}}")))),
             new Row(
-                    "Partitions and their logs",
+                    "Partitions and logs",
                     List.of(
                             new Panel(
-                                    "Time of a frame to the log",
+                                    "Log append latency",
                                     "s",
                                     new Line(quantile(0.5, Metric.LOG_APPEND_SECONDS), "median " + NODE),
-                                    new Line(quantile(0.99, Metric.LOG_APPEND_SECONDS), "99 % " + NODE)),
-                            new Panel("Bytes to the log", "Bps", new Line(rate(Metric.LOG_APPENDED_BYTES))),
-                            new Panel("Frames on their way", "short", new Line(sum(Metric.LOG_PENDING_FRAMES))),
-                            new Panel("Partitions that serve", "short", new Line(sum(Metric.PARTITION_SERVING))),
+                                    new Line(quantile(0.99, Metric.LOG_APPEND_SECONDS), "p99 " + NODE)),
+                            new Panel("Log throughput", "Bps", new Line(rate(Metric.LOG_APPENDED_BYTES))),
+                            new Panel("Frames in flight", "short", new Line(sum(Metric.LOG_PENDING_FRAMES))),
+                            new Panel("Serving partitions", "short", new Line(sum(Metric.PARTITION_SERVING))),
                             new Panel(
-                                    "Time of the last recovery",
+                                    "Last recovery duration",
                                     "s",
                                     new Line(value(Metric.PARTITION_RECOVERY_SECONDS), "{{partition}} " + NODE)),
-                            new Panel("Outputs held back", "short", new Line(sum(Metric.PARTITION_HELD_OUTPUTS))),
+                            new Panel("Held outputs", "short", new Line(sum(Metric.PARTITION_HELD_OUTPUTS))),
                             new Panel(
-                                    "Heap taken by stream metadata",
+                                    "Stream metadata heap usage",
                                     "percentunit",
                                     new Line(value(Metric.PARTITION_HEAP_RATIO), "{{partition}} " + NODE)))),
             new Row(
                     "Long-term storage",
                     List.of(
-                            new Panel("Data that waits", "bytes", new Line(sum(Metric.STORAGE_WAITING_BYTES))),
-                            new Panel("Age of the oldest data", "s", new Line(max(Metric.STORAGE_WAITING_SECONDS))),
+                            new Panel("Backlog size", "bytes", new Line(sum(Metric.STORAGE_WAITING_BYTES))),
+                            new Panel("Backlog age", "s", new Line(max(Metric.STORAGE_WAITING_SECONDS))),
                             new Panel("Chunks", "short", new Line(sum(Metric.STORAGE_CHUNKS))),
-                            new Panel("Damaged data", "bytes", new Line(sum(Metric.STORAGE_DAMAGED_BYTES))),
+                            new Panel("Corrupt or missing data", "bytes", new Line(sum(Metric.STORAGE_DAMAGED_BYTES))),
                             new Panel("Scrubber reads", "Bps", new Line(rate(Metric.SCRUB_BYTES))),
                             new Panel(
                                     "Scrubber passes",
@@ -106,50 +101,47 @@ public final class Dashboard {
                                     new Line(rate(Metric.SCRUB_PASSES), "completed " + NODE),
                                     new Line(rate(Metric.SCRUB_FAILURES), "failed " + NODE)),
                             new Panel(
-                                    "Calls to it",
+                                    "Storage calls",
                                     "cps",
                                     new Line(rateBy(Metric.STORAGE_CALLS, "operation"), "{{operation}}"),
                                     new Line(rateBy(Metric.STORAGE_CALLS, "outcome"), "{{outcome}}")),
                             new Panel(
-                                    "Time of a call",
+                                    "Storage call latency",
                                     "s",
                                     new Line(quantile(0.5, Metric.STORAGE_CALL_SECONDS), "median " + NODE),
-                                    new Line(quantile(0.99, Metric.STORAGE_CALL_SECONDS), "99 % " + NODE)),
+                                    new Line(quantile(0.99, Metric.STORAGE_CALL_SECONDS), "p99 " + NODE)),
                             new Panel(
-                                    "Reads from it",
+                                    "Storage reads",
                                     "cps",
-                                    new Line(rate(Metric.STORAGE_CACHE_HITS), "from memory " + NODE),
-                                    new Line(rate(Metric.STORAGE_CACHE_MISSES), "waited " + NODE)))),
+                                    new Line(rate(Metric.STORAGE_CACHE_HITS), "cache hits " + NODE),
+                                    new Line(rate(Metric.STORAGE_CACHE_MISSES), "cache misses " + NODE)))),
             new Row(
                     "Nodes",
                     List.of(
                             new Panel("Ready", "short", new Line(value(Metric.NODE_READY))),
-                            new Panel("Lateness of event loops", "s", new Line(max(Metric.LOOP_LAG_SECONDS))),
-                            new Panel("Memory for frames", "bytes", new Line(sum(Metric.PARTITION_CACHE_BYTES))),
+                            new Panel("Event loop lag", "s", new Line(max(Metric.LOOP_LAG_SECONDS))),
+                            new Panel("Frame cache size", "bytes", new Line(sum(Metric.PARTITION_CACHE_BYTES))),
                             new Panel(
                                     "Heap",
                                     "bytes",
                                     new Line("sum by (instance) (jvm_memory_used_bytes{area=\"heap\"})")),
-                            new Panel("Processor", "percentunit", new Line("process_cpu_usage")),
-                            new Panel("Free room of the log", "bytes", new Line(value(Metric.LOG_DISK_FREE_BYTES))),
+                            new Panel("CPU", "percentunit", new Line("process_cpu_usage")),
+                            new Panel("Log disk free space", "bytes", new Line(value(Metric.LOG_DISK_FREE_BYTES))),
                             new Panel(
-                                    "Commands between nodes",
+                                    "Inter-node commands",
                                     "cps",
                                     new Line(rate(Metric.BUS_SENT), "sent " + NODE),
                                     new Line(rate(Metric.BUS_DELAYED), "delayed " + NODE),
                                     new Line(rate(Metric.BUS_LOST), "lost " + NODE)),
+                            new Panel("Unreachable nodes", "short", new Line(value(Metric.CLUSTER_UNREACHABLE_NODES))),
                             new Panel(
-                                    "Nodes that cannot be reached",
-                                    "short",
-                                    new Line(value(Metric.CLUSTER_UNREACHABLE_NODES))),
-                            new Panel(
-                                    "Clocks, ahead of ZooKeeper's",
+                                    "Clock offset from ZooKeeper",
                                     "s",
                                     new Line(value(Metric.CLUSTER_CLOCK_AHEAD_SECONDS))))));
 
     private Dashboard() {}
 
-    /** As Grafana imports it. */
+    /** Returns the dashboard as JSON for import into Grafana. */
     public static String json() {
         JsonArray panels = new JsonArray();
         int y = 0;

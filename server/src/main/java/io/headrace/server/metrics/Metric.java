@@ -4,90 +4,92 @@ package io.headrace.server.metrics;
 import java.util.List;
 import java.util.Locale;
 
-/** Everything that is measured. Names are those of Prometheus: in base units, and those of counters end in _total. */
+/** All server metrics. Names follow Prometheus conventions: they use base units, and counters end in {@code _total}. */
 public enum Metric {
-    NODE_READY(Type.GAUGE, "1 if the node is ready as /health/ready says, else 0"),
+    NODE_READY(Type.GAUGE, "1 if /health/ready reports the node as ready, otherwise 0"),
     PROBLEMS(Type.GAUGE, "Current problems of this node, as listed by /health", "kind"),
-    LOOP_LAG_SECONDS(Type.GAUGE, "Longest delay of an event loop in the last seconds", "loop"),
+    LOOP_LAG_SECONDS(Type.GAUGE, "Maximum event loop lag over the last few seconds", "loop"),
 
-    PARTITION_SERVING(Type.GAUGE, "1 if the partition serves here, 0 while it recovers", "partition"),
-    PARTITION_ATTEMPTS(Type.COUNTER, "How often the partition has been opened here", "partition"),
-    PARTITION_RECOVERY_SECONDS(Type.GAUGE, "How long the last recovery of the partition took", "partition"),
+    PARTITION_SERVING(Type.GAUGE, "1 if the partition is serving on this node, 0 while it is recovering", "partition"),
+    PARTITION_ATTEMPTS(Type.COUNTER, "Number of times the partition was opened on this node", "partition"),
+    PARTITION_RECOVERY_SECONDS(Type.GAUGE, "Duration of the most recent partition recovery", "partition"),
     PARTITION_HELD_OUTPUTS(Type.GAUGE, "Replies and other outputs held back until their frame is durable", "partition"),
-    PARTITION_CACHE_BYTES(Type.GAUGE, "Memory for frames of the log, the newest and those read back", "partition"),
+    PARTITION_CACHE_BYTES(Type.GAUGE, "Memory used to cache recently written and reloaded log frames", "partition"),
     PARTITION_HEAP_RATIO(
             Type.GAUGE,
-            "Part in use of the heap for stream metadata; from 0.8 on nothing new can be created",
+            "Fraction of the stream metadata heap budget in use; create requests are rejected at 0.8 or" + " above",
             "partition"),
 
-    LOG_APPEND_SECONDS(Type.HISTOGRAM, "Time from giving a frame to the log until it is durable", "partition"),
-    LOG_APPENDED_BYTES(Type.COUNTER, "Bytes of frames that the log has taken", "partition"),
-    LOG_PENDING_FRAMES(Type.GAUGE, "Frames on their way to the log", "partition"),
-    LOG_PENDING_BYTES(Type.GAUGE, "Bytes of frames on their way to the log", "partition"),
-    LOG_DISK_FREE_BYTES(Type.GAUGE, "Room on the disk of the log, where that is on this machine"),
+    LOG_APPEND_SECONDS(Type.HISTOGRAM, "Latency from submitting a frame to the log until it is durable", "partition"),
+    LOG_APPENDED_BYTES(Type.COUNTER, "Frame bytes appended to the log", "partition"),
+    LOG_PENDING_FRAMES(Type.GAUGE, "Frames in flight to the log", "partition"),
+    LOG_PENDING_BYTES(Type.GAUGE, "Frame bytes in flight to the log", "partition"),
+    LOG_DISK_FREE_BYTES(Type.GAUGE, "Free space on the log disk, if the log is local"),
 
-    STORE_CONNECTIONS(Type.GAUGE, "Connections to the segment store"),
-    STORE_CLOSED_BY_ERROR(Type.COUNTER, "Connections that the segment store has ended because of an error"),
-    STORE_RECEIVED_BYTES(Type.COUNTER, "Bytes that connections to the segment store have received"),
-    STORE_SENT_BYTES(Type.COUNTER, "Bytes that connections to the segment store have sent"),
-    STORE_PAUSES(Type.COUNTER, "How often reading from a connection was paused, for back-pressure"),
-    STORE_APPENDS(Type.COUNTER, "Blocks of events that clients have sent"),
-    STORE_EVENTS(Type.COUNTER, "Events that clients have sent"),
-    STORE_APPENDED_BYTES(Type.COUNTER, "Bytes of events that clients have sent"),
-    STORE_READS(Type.COUNTER, "Reads of segments that were answered"),
-    STORE_READ_BYTES(Type.COUNTER, "Bytes of segments that clients were sent"),
-    STORE_REFUSALS(Type.COUNTER, "Requests to the segment store that were refused, by reply", "reply"),
+    STORE_CONNECTIONS(Type.GAUGE, "Open segment store connections"),
+    STORE_CLOSED_BY_ERROR(Type.COUNTER, "Segment store connections closed because of an error"),
+    STORE_RECEIVED_BYTES(Type.COUNTER, "Bytes received by the segment store"),
+    STORE_SENT_BYTES(Type.COUNTER, "Bytes sent by the segment store"),
+    STORE_PAUSES(Type.COUNTER, "Number of times a connection was paused for backpressure"),
+    STORE_APPENDS(Type.COUNTER, "Append blocks received from clients"),
+    STORE_EVENTS(Type.COUNTER, "Events received from clients"),
+    STORE_APPENDED_BYTES(Type.COUNTER, "Event bytes received from clients"),
+    STORE_READS(Type.COUNTER, "Segment reads served"),
+    STORE_READ_BYTES(Type.COUNTER, "Segment bytes sent to clients"),
+    STORE_REFUSALS(Type.COUNTER, "Rejected segment store requests, by reply type", "reply"),
 
-    CONTROLLER_CALLS(Type.COUNTER, "Calls to the controller"),
-    CONTROLLER_FAILURES(Type.COUNTER, "Calls to the controller that failed, by status of gRPC", "status"),
+    CONTROLLER_CALLS(Type.COUNTER, "Controller calls received"),
+    CONTROLLER_FAILURES(Type.COUNTER, "Failed controller calls, by gRPC status", "status"),
 
-    READER_GROUPS(Type.GAUGE, "Reader groups, in scopes that this node serves"),
+    READER_GROUPS(Type.GAUGE, "Reader groups in the scopes served by this node"),
     READER_GROUP_UNREAD_BYTES(
-            Type.GAUGE, "Bytes that a reader group has not read; measured for the first 100 groups of a node", "group"),
+            Type.GAUGE, "Unread bytes of a reader group; reported for the first 100 groups per node", "group"),
 
     READER_GROUP_BEHIND_SECONDS(
-            Type.GAUGE, "Age of the oldest event that a reader group has not read; 0 if there is none", "group"),
+            Type.GAUGE, "Age of the oldest unread event of a reader group; 0 if caught up", "group"),
 
-    MIRROR_MISSING_BYTES(Type.GAUGE, "Bytes that a mirrored stream lacks, as its mirror has told this node", "stream"),
-    MIRROR_BEHIND_SECONDS(Type.GAUGE, "Time since a mirrored stream last had everything; 0 if it has", "stream"),
+    MIRROR_MISSING_BYTES(Type.GAUGE, "Bytes not yet copied to a mirrored stream, as reported by its mirror", "stream"),
+    MIRROR_BEHIND_SECONDS(Type.GAUGE, "Time since a mirrored stream was last in sync; 0 if in sync", "stream"),
 
-    HTTP_RESPONSES(Type.COUNTER, "Answers over HTTP, by class of status", "class"),
+    HTTP_RESPONSES(Type.COUNTER, "HTTP responses, by status class", "class"),
 
-    AUDIT_DROPPED(Type.COUNTER, "Events of the audit that were dropped, because there were too many"),
+    AUDIT_DROPPED(Type.COUNTER, "Audit events dropped because of overload"),
 
-    STORAGE_CALLS(Type.COUNTER, "Calls to long-term storage that have ended, by outcome", "operation", "outcome"),
-    STORAGE_CALL_SECONDS(Type.HISTOGRAM, "Time of a call to long-term storage", "operation"),
-    STORAGE_CACHE_HITS(Type.COUNTER, "Reads of data in long-term storage that found it in memory", "partition"),
-    STORAGE_CACHE_MISSES(Type.COUNTER, "Reads that had to wait for long-term storage", "partition"),
-    STORAGE_WAITING_BYTES(Type.GAUGE, "Data that is in the log only, not in long-term storage", "partition"),
-    STORAGE_WAITING_SECONDS(Type.GAUGE, "Age of the oldest of that data", "partition"),
+    STORAGE_CALLS(Type.COUNTER, "Completed long-term storage calls, by outcome", "operation", "outcome"),
+    STORAGE_CALL_SECONDS(Type.HISTOGRAM, "Latency of long-term storage calls", "operation"),
+    STORAGE_CACHE_HITS(Type.COUNTER, "Long-term storage reads served from the cache", "partition"),
+    STORAGE_CACHE_MISSES(Type.COUNTER, "Long-term storage reads that missed the cache", "partition"),
+    STORAGE_WAITING_BYTES(Type.GAUGE, "Bytes in the log not yet written to long-term storage", "partition"),
+    STORAGE_WAITING_SECONDS(Type.GAUGE, "Age of the oldest data not yet written to long-term storage", "partition"),
     STORAGE_CHUNKS(Type.GAUGE, "Chunks in long-term storage", "partition"),
-    STORAGE_DAMAGED_BYTES(
-            Type.GAUGE, "Data that is known to be corrupt or missing, including skipped ranges", "partition"),
-    SCRUB_BYTES(Type.COUNTER, "Bytes of chunks and checkpoints that the scrubber has read"),
+    STORAGE_DAMAGED_BYTES(Type.GAUGE, "Bytes known to be corrupt or missing, including skipped ranges", "partition"),
+    SCRUB_BYTES(Type.COUNTER, "Chunk and checkpoint bytes read by the scrubber"),
     SCRUB_PASSES(Type.COUNTER, "Completed scrubber passes over a partition"),
     SCRUB_FAILURES(Type.COUNTER, "Scrubber steps that failed because the storage or the partition was unavailable"),
-    STORAGE_FAILING(Type.GAUGE, "1 if long-term storage fails or is not the one with the data, else 0", "partition"),
-    STORAGE_HOLDS_WRITERS(Type.GAUGE, "1 while writers wait because too much waits for long-term storage, else 0"),
+    STORAGE_FAILING(
+            Type.GAUGE,
+            "1 if long-term storage is failing or does not contain the expected data, otherwise 0",
+            "partition"),
+    STORAGE_HOLDS_WRITERS(Type.GAUGE, "1 while writers are blocked by the long-term storage backlog, otherwise 0"),
 
-    CLUSTER_NODES(Type.GAUGE, "Live nodes, as this one sees them"),
-    CLUSTER_UNREACHABLE_NODES(Type.GAUGE, "Nodes whose event bus this one cannot reach"),
-    CLUSTER_CLOCK_AHEAD_SECONDS(Type.GAUGE, "How far the clock of this node is ahead of that of ZooKeeper"),
-    BOOKIES(Type.GAUGE, "Bookies that are writable, read_only, or missing while they hold ledgers", "state"),
-    BOOKIE_FREE_BYTES(Type.GAUGE, "Free disk space of a bookie", "bookie"),
-    LEDGERS_UNDER_REPLICATED(Type.GAUGE, "Ledgers of the cluster that lack a replica"),
-    LEDGERS_UNRECOVERABLE(Type.GAUGE, "Ledgers of the cluster without a verified replica on a running bookie"),
+    CLUSTER_NODES(Type.GAUGE, "Live nodes, as seen by this node"),
+    CLUSTER_UNREACHABLE_NODES(Type.GAUGE, "Nodes whose event bus is unreachable from this node"),
+    CLUSTER_CLOCK_AHEAD_SECONDS(Type.GAUGE, "Clock offset from ZooKeeper; positive if this node is ahead"),
+    BOOKIES(Type.GAUGE, "Bookies by state: writable, read_only, or missing while still holding ledgers", "state"),
+    BOOKIE_FREE_BYTES(Type.GAUGE, "Free disk space on a bookie", "bookie"),
+    LEDGERS_UNDER_REPLICATED(Type.GAUGE, "Under-replicated ledgers in the cluster"),
+    LEDGERS_UNRECOVERABLE(Type.GAUGE, "Ledgers in the cluster without a verified replica on a running bookie"),
     BUS_SENT(Type.COUNTER, "Commands sent to other nodes", "kind"),
-    BUS_DELAYED(Type.COUNTER, "How often a command waited for a partition to move, or for a retry", "kind"),
-    BUS_LOST(Type.COUNTER, "Commands to other nodes that were given up", "kind"),
-    BUS_UNDER_WAY_BYTES(Type.GAUGE, "Bytes of commands to other nodes that are not answered yet", "kind");
+    BUS_DELAYED(Type.COUNTER, "Number of times a command was delayed by a partition move or a retry", "kind"),
+    BUS_LOST(Type.COUNTER, "Commands to other nodes that were abandoned", "kind"),
+    BUS_UNDER_WAY_BYTES(Type.GAUGE, "Bytes of in-flight commands to other nodes", "kind");
 
-    /** What may be asked of a metric. */
+    /** The Prometheus metric type. */
     public enum Type {
-        /** Grows until the process ends. */
+        /** Increases monotonically for the lifetime of the process. */
         COUNTER,
         GAUGE,
-        /** Counts in buckets. */
+        /** Counts observations in buckets. */
         HISTOGRAM
     }
 
@@ -96,7 +98,7 @@ public enum Metric {
     private final Type type;
     private final String help;
 
-    /** With spaces between. */
+    /** Space-separated label names. */
     private final String labels;
 
     Metric(Type type, String help, String... labels) {
@@ -117,12 +119,12 @@ public enum Metric {
         return labels.isEmpty() ? List.of() : List.of(labels.split(" ", -1));
     }
 
-    /** The name without the suffix that the format adds to those of counters. */
+    /** Returns the name without the {@code _total} suffix that the exposition format adds to counters. */
     String baseName() {
         return PREFIX + name().toLowerCase(Locale.ROOT);
     }
 
-    /** The name as it is used in queries. */
+    /** Returns the name used in queries. */
     String queryName() {
         return type == Type.COUNTER ? baseName() + "_total" : baseName();
     }

@@ -14,23 +14,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last hour of some metrics, so that whoever opens the console sees at once what has happened. Without labels: numbers
- * of all partitions are added up, and of ages the highest counts. May be asked from any thread.
+ * Retains the last hour of selected metrics so that the console can show history as soon as it opens. Values are summed
+ * across partitions, except for ages, which use the maximum. May be read from any thread.
  */
 public final class MetricHistory {
-    /** Time between two points. */
+    /** Sampling interval. */
     public static final int STEP_SECONDS = 10;
 
-    /** An hour of them. */
+    /** Number of points in one hour. */
     static final int MAX_POINTS = 360;
 
-    /** Reader groups whose lag is told over time, the worst first. */
+    /** Maximum number of reader groups whose lag history is reported, highest lag first. */
     static final int MAX_GROUPS = 10;
 
     private static final double MIDDLE = 0.5;
     private static final double HIGH = 0.99;
 
-    /** Told as how much they grow in a second. */
+    /** Counters that are reported as per-second rates. */
     private static final List<Metric> RATES = List.of(
             Metric.STORE_APPENDED_BYTES,
             Metric.STORE_EVENTS,
@@ -41,7 +41,7 @@ public final class MetricHistory {
     private static final List<Metric> LEVELS =
             List.of(Metric.STORE_CONNECTIONS, Metric.STORAGE_WAITING_BYTES, Metric.LOG_DISK_FREE_BYTES);
 
-    /** Numbers of one moment, and what is told of them. */
+    /** The raw totals and reported values at one point in time. */
     private record Point(
             long millis,
             Map<Metric, Double> totals,
@@ -59,7 +59,10 @@ public final class MetricHistory {
         this.metrics = metrics;
     }
 
-    /** Adds a point. To be called every {@link #STEP_SECONDS}, never twice at a time; may take some milliseconds. */
+    /**
+     * Records a point. Call every {@link #STEP_SECONDS} seconds and never concurrently. May block for a few
+     * milliseconds.
+     */
     public void look(long nowMillis) {
         List<Point> before = points;
         Point last = before.isEmpty() ? null : before.get(before.size() - 1);
@@ -92,7 +95,7 @@ public final class MetricHistory {
             told.put("append_seconds_p99", quantile(HIGH, since, bounds));
         }
         Map<String, Lag> groups = lags(samples, Metric.READER_GROUP_UNREAD_BYTES, Metric.READER_GROUP_BEHIND_SECONDS);
-        // They are measured more rarely than this is called.
+        // Lag is measured less often than it is sampled, so reuse the previous map if unchanged.
         Map<String, Lag> shared = before != null && before.groups.equals(groups) ? before.groups : groups;
         Map<String, Lag> mirrored = lags(samples, Metric.MIRROR_MISSING_BYTES, Metric.MIRROR_BEHIND_SECONDS);
         return new Point(millis, totals, appends, told, shared, mirrored);
@@ -111,9 +114,9 @@ public final class MetricHistory {
     }
 
     /**
-     * Below which value a part of all counts is, as far as the buckets tell; 0 without counts.
+     * Estimates a quantile from histogram buckets. Returns 0 for an empty histogram.
      *
-     * @param bounds upper ones of the buckets; the last is infinite
+     * @param bounds the upper bucket bounds, the last of which is infinite
      */
     static double quantile(double part, long[] counts, double[] bounds) {
         double left = part * Arrays.stream(counts).sum();
@@ -128,10 +131,10 @@ public final class MetricHistory {
     }
 
     /**
-     * What has been measured.
+     * Returns the history as JSON.
      *
-     * @param sinceMillis only what was measured later
-     * @param group the one whose lag is told; empty for the worst ones
+     * @param sinceMillis only points after this time are included
+     * @param group the reader group to report, or empty for the groups with the highest lag
      */
     public JsonObject toJson(long sinceMillis, String group) {
         List<Point> all = points;
@@ -191,7 +194,7 @@ public final class MetricHistory {
         return new JsonObject().put("group", name).put("unreadBytes", bytes).put("behindSeconds", seconds);
     }
 
-    /** Three digits are enough for a picture, and make the answer short. */
+    /** Rounds a value to keep the response small. Three digits are enough for a chart. */
     private static @Nullable Number rounded(@Nullable Double value) {
         if (value == null) {
             return null;

@@ -19,19 +19,19 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
-/** The numbers of a process, its JVM's included, for Prometheus. May be used from any thread. */
+/** Exposes the server and JVM metrics to Prometheus. Thread-safe. */
 public final class Metrics implements MultiCollector, AutoCloseable {
     /** Content type of {@link #text}. */
     public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
     private final List<Source> sources = new CopyOnWriteArrayList<>();
 
-    /** Made when it is first needed: that would be a tenth of a server's start. */
+    /** Created lazily because initialization would take a tenth of the startup time. */
     private @Nullable Registry registry;
 
     private boolean closed;
 
-    /** The numbers of the JVM beside the given ones. Garbage collections are counted from when it is made. */
+    /** Combines the JVM metrics with the server metrics. Garbage collections are counted from its creation. */
     private static final class Registry {
         private final PrometheusMeterRegistry meters;
         private final JvmGcMetrics collections = new JvmGcMetrics();
@@ -55,7 +55,7 @@ public final class Metrics implements MultiCollector, AutoCloseable {
         }
     }
 
-    /** Adds a source of numbers. */
+    /** Registers a metric source. */
     public void add(Source source) {
         sources.add(source);
     }
@@ -65,19 +65,22 @@ public final class Metrics implements MultiCollector, AutoCloseable {
         return samples().snapshots();
     }
 
-    /** The numbers of this moment, without those of the JVM. */
+    /** Collects the current values, excluding JVM metrics. */
     Samples samples() {
         Samples samples = new Samples();
         sources.forEach(source -> source.addTo(samples));
         return samples;
     }
 
-    /** All numbers of this moment, in the text format of Prometheus. Blocks for some milliseconds, longer the first time. */
+    /**
+     * Returns all current values in the Prometheus text format. Blocks for a few milliseconds, and longer on the first
+     * call.
+     */
     public String text() {
         return registry().meters.scrape();
     }
 
-    /** Begins to count garbage collections, as the first scrape would. Blocks. */
+    /** Starts counting garbage collections without waiting for the first scrape. This method blocks. */
     public void observeJvm() {
         var unused = registry();
     }
@@ -85,7 +88,7 @@ public final class Metrics implements MultiCollector, AutoCloseable {
     private synchronized Registry registry() {
         if (registry == null) {
             if (closed) {
-                throw new IllegalStateException("the server is ending");
+                throw new IllegalStateException("the server is shutting down");
             }
             registry = new Registry(this);
         }

@@ -3,19 +3,19 @@ package io.headrace.server.metrics;
 
 import java.util.Locale;
 
-/** The documentation of all metrics. */
+/** Generates the metrics reference. */
 public final class MetricsPage {
     private MetricsPage() {}
 
-    /** A page in Markdown. */
+    /** Returns the page as Markdown. */
     public static String markdown() {
         StringBuilder out = new StringBuilder("""
-                # What Headrace measures
+                # Metrics reference
 
-                Every node answers `GET /metrics` on its HTTP port, in the text format of Prometheus. It also has
-                the metrics of Micrometer for the JVM and the process. Times are in seconds, sizes in bytes.
+                Every node serves `GET /metrics` on its HTTP port in the Prometheus text format, including
+                Micrometer's JVM and process metrics. Durations are in seconds, sizes in bytes.
 
-                | name | type | labels | meaning |
+                | Name | Type | Labels | Description |
                 |---|---|---|---|
                 """);
         for (Metric metric : Metric.values()) {

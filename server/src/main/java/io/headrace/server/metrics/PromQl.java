@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.metrics;
 
-/** Queries for Prometheus, built from {@link Metric}s, so that their names cannot differ. */
+/** Builds PromQL queries from {@link Metric} constants so that metric names stay consistent. */
 final class PromQl {
-    /** How far back rates look; several scrapes. */
+    /** Range for rate queries, long enough to span several scrapes. */
     private static final String WINDOW = "[5m]";
 
     private PromQl() {}
@@ -12,17 +12,17 @@ final class PromQl {
         return metric.queryName();
     }
 
-    /** Growth per second by node, over all labels together. */
+    /** Returns a query for the per-second rate of each node, summed over all labels. */
     static String rate(Metric metric) {
         return "sum by (instance) (rate(" + metric.queryName() + WINDOW + "))";
     }
 
-    /** Growth per second, by one label. */
+    /** Returns a query for the per-second rate, grouped by one label. */
     static String rateBy(Metric metric, String label) {
         return "sum by (" + label + ") (rate(" + metric.queryName() + WINDOW + "))";
     }
 
-    /** Sum over labels, by node. */
+    /** Returns a query for the sum over all labels on each node. */
     static String sum(Metric metric) {
         return "sum by (instance) (" + metric.queryName() + ")";
     }
@@ -31,7 +31,7 @@ final class PromQl {
         return "max by (instance) (" + metric.queryName() + ")";
     }
 
-    /** A quantile of a histogram by node; {@code part} is from 0 to 1. */
+    /** Returns a query for a histogram quantile on each node. {@code part} ranges from 0 to 1. */
     static String quantile(double part, Metric metric) {
         return "histogram_quantile(" + part + ", sum by (le, instance) (rate(" + metric.queryName() + "_bucket" + WINDOW
                 + ")))";

@@ -18,9 +18,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The numbers of one moment. */
+/** A snapshot of metric values. */
 public final class Samples {
-    /** Where numbers come from. Asked on a worker thread. */
+    /** Supplies metric values. Called on a worker thread. */
     @FunctionalInterface
     public interface Source {
         void addTo(Samples samples);
@@ -35,9 +35,9 @@ public final class Samples {
     private final Map<Metric, List<Point>> points = new EnumMap<>(Metric.class);
 
     /**
-     * Adds a number.
+     * Adds a counter or gauge value.
      *
-     * @param labels values of the labels that the metric has
+     * @param labels the label values, in the order declared by the metric
      */
     public void add(Metric metric, double value, String... labels) {
         if (metric.type() == Metric.Type.HISTOGRAM) {
@@ -46,12 +46,12 @@ public final class Samples {
         add(metric, new Point(labels(metric, labels), value, NO_HISTOGRAM));
     }
 
-    /** As {@link #add(Metric, double, String...)}. */
+    /** Adds an integer value. See {@link #add(Metric, double, String...)}. */
     public void add(Metric metric, long value, String... labels) {
         add(metric, (double) value, labels);
     }
 
-    /** As {@link #add(Metric, double, String...)}, 1 if something is so. */
+    /** Adds 1 for true or 0 for false. See {@link #add(Metric, double, String...)}. */
     public void add(Metric metric, boolean is, String... labels) {
         add(metric, is ? 1.0 : 0.0, labels);
     }
@@ -59,12 +59,12 @@ public final class Samples {
     /**
      * Adds a histogram.
      *
-     * @param bounds upper bounds of the buckets; the last is infinite
-     * @param counts in each bucket, by itself
+     * @param bounds the upper bucket bounds, the last of which is infinite
+     * @param counts the non-cumulative count of each bucket
      */
     public void add(Metric metric, double[] bounds, long[] counts, double sum, String... labels) {
         if (metric.type() != Metric.Type.HISTOGRAM) {
-            throw new IllegalArgumentException(metric + " is no histogram");
+            throw new IllegalArgumentException(metric + " is not a histogram");
         }
         Histogram histogram = new Histogram(
                 Arrays.stream(bounds).boxed().toList(),
@@ -81,24 +81,24 @@ public final class Samples {
         return Labels.of(metric.labels().toArray(new String[0]), values);
     }
 
-    /** The sum over all labels; 0 if there is none. */
+    /** Returns the sum over all labels, or 0 if there are no values. */
     double total(Metric metric) {
         return of(metric).stream().mapToDouble(Point::value).sum();
     }
 
-    /** The highest number of all labels; 0 if there is none. */
+    /** Returns the maximum over all labels, or 0 if there are no values. */
     double highest(Metric metric) {
         return of(metric).stream().mapToDouble(Point::value).max().orElse(0);
     }
 
-    /** The numbers of a metric that has one label, by that. */
+    /** Returns the values of a single-label metric, keyed by label value. */
     Map<String, Double> byLabel(Metric metric) {
         Map<String, Double> values = new TreeMap<>();
         of(metric).forEach(point -> values.put(point.labels().getValue(0), point.value()));
         return values;
     }
 
-    /** Counts in the buckets of a histogram, added up over all labels; none if there is no histogram. */
+    /** Returns a histogram's bucket counts summed over all labels, or an empty list if there are no values. */
     List<Long> counts(Metric metric) {
         long[] sums = new long[bounds(metric).length];
         for (Point point : of(metric)) {
@@ -109,7 +109,7 @@ public final class Samples {
         return Arrays.stream(sums).boxed().toList();
     }
 
-    /** Upper bounds of these buckets. */
+    /** Returns a histogram's upper bucket bounds. */
     double[] bounds(Metric metric) {
         return of(metric).stream()
                 .findFirst()

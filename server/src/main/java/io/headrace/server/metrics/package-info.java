@@ -1,14 +1,14 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * What a server measures: {@link io.headrace.server.metrics.Metric} is the list of all, with their labels and meaning.
- * {@code headrace generate} makes the dashboard, the alerts and the page in {@code conf/} from it, and a test compares
- * them.
+ * Server metrics. {@link io.headrace.server.metrics.Metric} defines every metric with its labels and description.
+ * {@code headrace generate} derives the dashboard, alerts and reference page in {@code conf/} from it, and a test
+ * verifies that they are up to date.
  *
- * <p>Numbers are kept by whoever has them, as plain fields of one event loop or as striped counters: counting allocates
- * nothing and takes no lock. They are read when somebody asks for {@code /metrics}, on a worker thread, and may be a
- * moment old. Nothing here may change anything, or wait for an event loop. {@link io.headrace.server.metrics.MetricHistory} keeps the last
- * hour of a few of them, for the console.
+ * <p>Each component keeps its own values in plain event loop fields or striped counters, so recording neither allocates
+ * nor locks. Values are read on a worker thread when {@code /metrics} is scraped and may be slightly stale. Collection
+ * must not modify state or wait for an event loop. {@link io.headrace.server.metrics.MetricHistory} retains the last
+ * hour of selected metrics for the console.
  */
 @NullMarked
 package io.headrace.server.metrics;

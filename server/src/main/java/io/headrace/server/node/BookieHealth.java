@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Reports the state of the bookies and ledgers as problems and metrics. May be called from any thread. */
+/** Reports bookie and ledger state as problems and metrics. Thread-safe. */
 final class BookieHealth {
     private final BookKeeperLogStore logs;
     private final int ensembleSize;
@@ -37,7 +37,7 @@ final class BookieHealth {
             to.add(new Problem(Problem.Kind.BOOKIE_MISSING, bookie, "the bookie holds ledgers but is not running"));
         }
         for (String bookie : report.readOnly()) {
-            to.add(new Problem(Problem.Kind.BOOKIE_READ_ONLY, bookie, "the bookie accepts no writes"));
+            to.add(new Problem(Problem.Kind.BOOKIE_READ_ONLY, bookie, "the bookie does not accept writes"));
         }
         if (report.writable().size() < ensembleSize) {
             to.add(new Problem(

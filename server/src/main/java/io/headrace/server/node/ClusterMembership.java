@@ -25,32 +25,35 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** How a node finds its cluster, takes a name in it, and leaves it. Waits for others: only for the start and the end of a node. */
+/**
+ * Joins a cluster, registers the node name, and leaves the cluster. Methods block, so use them only during startup and
+ * shutdown.
+ */
 public final class ClusterMembership {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterMembership.class);
 
-    /** File in the data directory by which a node that is started again ends its former session. */
+    /** The file in the data directory that lets a restarted node close its previous ZooKeeper session. */
     static final String SESSION = "session";
 
     private static final Duration START_LIMIT = Duration.ofSeconds(60);
     private static final Duration END_LIMIT = Duration.ofSeconds(4);
 
-    /** The part of that time in which a node waits until the cluster knows that it ends. */
+    /** The share of {@link #END_LIMIT} spent waiting for the shutdown to become visible in the cluster view. */
     private static final Duration ANNOUNCE_LIMIT = Duration.ofSeconds(1);
 
     /**
-     * How long a node keeps its ports open when others have taken its partitions. A writer of the published client that finds them closed
-     * before it has heard of that goes on trying this address for 20 seconds.
+     * How long a node keeps its ports open after handing over its partitions. If a Pravega client writer finds them
+     * closed before it has been redirected, it retries this address for 20 seconds.
      */
     private static final Duration LINGER = Duration.ofSeconds(1);
 
     private static final int POLL_MILLIS = 20;
 
     /**
-     * A node of a cluster.
+     * A cluster member.
      *
-     * @param facts of the cluster
-     * @param node its name there
+     * @param facts the cluster ID and partition layout
+     * @param node the node name
      */
     record Member(ClusterFacts facts, String node) {}
 
@@ -64,7 +67,7 @@ public final class ClusterMembership {
         this.sessionMillis = sessionMillis;
     }
 
-    /** Finds the cluster, or founds it, and takes a name in it. */
+    /** Joins the cluster, creating it if necessary, and waits until the node name is available. */
     Member enter(Path data) throws IOException, InterruptedException {
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, (int) START_LIMIT.toMillis())) {
             ClusterFacts facts =
@@ -75,7 +78,7 @@ public final class ClusterMembership {
         }
     }
 
-    /** The slot tables that a cluster gets when it is created with these settings. */
+    /** Returns the slot tables for a new cluster with these settings. */
     public static ClusterFacts layout(String id, Settings settings) {
         return new ClusterFacts(
                 id,
@@ -87,7 +90,7 @@ public final class ClusterMembership {
         return Arrays.stream(Partitions.evenTable(partitions)).boxed().toList();
     }
 
-    /** Checks the settings against the numbers of partitions, which are the same for the whole cluster and never change. */
+    /** Validates the settings against the partition counts, which are cluster-wide and immutable. */
     private ClusterFacts agreedUpon(ClusterFacts facts) {
         check(Settings.SEGMENTS_PARTITIONS, facts.segmentsPartitions());
         check(Settings.STREAMS_PARTITIONS, facts.streamsPartitions());
@@ -97,13 +100,13 @@ public final class ClusterMembership {
     private void check(Setting<Integer> setting, int inForce) {
         if (!settings.isDefault(setting) && settings.get(setting) != inForce) {
             throw new StartException(setting.name() + " is " + inForce + " in this cluster and cannot be changed to "
-                    + settings.get(setting) + ": leave the setting out");
+                    + settings.get(setting) + ": remove the setting");
         }
     }
 
     /**
-     * Waits until no other node uses this name, before anything is done under it. A data directory with the session of a
-     * former run does not wait: that session is ended instead.
+     * Waits until no other node uses this name. Must precede any use of the name. Returns immediately if the data
+     * directory holds the session of a previous run, because that session is closed instead.
      */
     private void awaitName(ClusterAdmin admin, String id, Path data) throws InterruptedException {
         long deadline = System.nanoTime() + nameLimit().toNanos();
@@ -115,19 +118,19 @@ public final class ClusterMembership {
         }
     }
 
-    /** By this time the session of a killed node has expired. */
+    /** Returns a timeout long enough for the session of a killed node to expire. */
     private Duration nameLimit() {
         return Duration.ofMillis(2L * sessionMillis + 5_000);
     }
 
     private StartException nameIsTaken(String id, @Nullable Exception cause) {
         return new StartException(
-                "this node could not be announced in ZooKeeper at " + zooKeeper + ": most likely another node named "
-                        + id + " is running; stop it, or choose another name with --" + Settings.NODE.name(),
+                "failed to register this node in ZooKeeper at " + zooKeeper + ": most likely another node named " + id
+                        + " is running; stop it, or choose another name with --" + Settings.NODE.name(),
                 cause);
     }
 
-    /** Lets other nodes know of this one; returns when they do. */
+    /** Registers this node and blocks until the registration is visible to other nodes. */
     void announce(ZooKeeperRegistry registry, NodeInfo me) throws InterruptedException {
         registry.announce(me);
         try {
@@ -138,44 +141,44 @@ public final class ClusterMembership {
     }
 
     /**
-     * Waits until every partition has an owner, so that clients find all of them at once. If that takes long the node
-     * starts anyway.
+     * Waits until every partition has an owner, so that clients can use all of them immediately. Startup continues on
+     * timeout.
      */
     static void awaitOwners(ClusterState state, NodePartitions partitions) throws InterruptedException {
         BooleanSupplier allOwned = () -> state.view().owners().keySet().containsAll(partitions.segmentsNames())
                 && state.view().owners().keySet().containsAll(partitions.streamsNames());
         if (!await(allOwned, System.nanoTime() + START_LIMIT.toNanos() / 2)) {
-            LOG.warn(
-                    "not every partition has an owner yet: headrace cluster status shows whether there is a node for each role");
+            LOG.warn("Some partitions have no owner yet; run headrace cluster status to check that every"
+                    + " role has a node");
         }
     }
 
     /**
-     * Hands all partitions over before any other part of this node ends, so that other nodes can open them at once. If that
-     * takes too long, ends the session: other nodes then take the rest at once, and their logs fence this one.
+     * Hands over all partitions before any other component stops, so that other nodes can open them immediately. On
+     * timeout, closes the session; other nodes then take over the remaining partitions and fence this node.
      *
-     * @param release begins to release all partitions of this node
+     * @param release starts releasing all local partitions
      */
     static void handOver(ZooKeeperRegistry registry, NodeInfo me, Runnable release, ClusterState state)
             throws InterruptedException {
         long deadline = System.nanoTime() + END_LIMIT.toNanos();
         boolean hadPartitions = state.view().owners().containsValue(me.id());
         registry.announce(me.weighing(0));
-        // Writers that are sent away ask a controller at once, which must not name this node then.
+        // Redirected writers query a controller immediately, and it must no longer return this node.
         await(() -> !takesPartitions(state, me.id()), System.nanoTime() + ANNOUNCE_LIMIT.toNanos());
         release.run();
         if (awaitHandedOver(state, me.id(), deadline)) {
-            // They may have asked this node's own.
+            // Their lookups may still be pending on this node's controller.
             await(() -> !state.isHandingOver(), deadline);
             if (hadPartitions && !state.view().owners().isEmpty()) {
                 TimeUnit.MILLISECONDS.sleep(LINGER.toMillis());
             }
         } else {
-            LOG.warn("not all partitions could be handed over in time: other nodes recover them from the log");
+            LOG.warn("Handover timed out; other nodes will recover the remaining partitions from the log");
             registry.close();
-            state.sessionLost(); // so that writers are sent away, and not back here
+            state.sessionLost(); // prevents redirecting writers back to this node
         }
-        // The keeper's loop ends before the session does, so the keeper must not be told of later changes.
+        // The keeper's event loop stops before the session closes, so it must not receive further changes.
         state.tell(null);
     }
 
@@ -184,15 +187,15 @@ public final class ClusterMembership {
         return state.isCurrent() && known != null && known.weight() > 0;
     }
 
-    /** Waits until all partitions of this node are closed and released; false if time is up before that. */
+    /** Waits until all local partitions are closed and released. Returns false on timeout. */
     static boolean awaitHandedOver(ClusterState state, String me, long deadline) throws InterruptedException {
         return await(() -> !state.view().owners().containsValue(me), deadline);
     }
 
     /**
-     * Returns false if the condition does not hold in time.
+     * Polls the condition and returns false on timeout.
      *
-     * @param deadline by {@link System#nanoTime}
+     * @param deadline a {@link System#nanoTime} value
      */
     private static boolean await(BooleanSupplier condition, long deadline) throws InterruptedException {
         while (!condition.getAsBoolean()) {

@@ -62,8 +62,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node of a cluster. Its log is on bookies, its data in a storage that all nodes share, and its partitions depend on
- * which other nodes are alive. {@link #compose} puts everything together.
+ * A cluster node. It keeps its logs on bookies and its data in shared long-term storage. The partitions it owns depend
+ * on the set of live nodes. {@link #compose} wires the components.
  */
 public final class ClusterNode {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
@@ -73,7 +73,7 @@ public final class ClusterNode {
     private static final int HOLD_MILLIS = 50;
     private static final int LOOK_MILLIS = 1_000;
 
-    /** How many partitions a node hands over at a time. */
+    /** Maximum number of concurrent handovers per node. */
     private static final int MOVES = 2;
 
     private final Settings settings;
@@ -83,7 +83,7 @@ public final class ClusterNode {
     private final int sessionMillis;
     private final String zooKeeper;
 
-    /** By which other processes of the cluster know this one, if they ask. */
+    /** Authenticates this node to other cluster processes; empty if security is off. */
     private final Optional<ProcessCertificate> certificate;
 
     private final ClusterMembership membership;
@@ -99,8 +99,8 @@ public final class ClusterNode {
         this.roles = settings.get(Settings.ROLES);
         this.sessionMillis = (int) settings.get(Settings.SESSION_TIMEOUT).toMillis();
         this.zooKeeper = settings.get(Settings.ZOOKEEPER)
-                .orElseThrow(() -> new StartException("a node of a cluster needs --" + Settings.ZOOKEEPER.name()
-                        + " HOST:PORT,...: for a server without others use headrace standalone"));
+                .orElseThrow(() -> new StartException("a cluster node requires --" + Settings.ZOOKEEPER.name()
+                        + " HOST:PORT,...; to run a single server, use headrace standalone"));
         this.certificate = ClusterSecurity.ofServer(settings);
         this.membership = new ClusterMembership(settings, zooKeeper, sessionMillis);
         this.storage = new ClusterStorage(settings, started, zooKeeper, sessionMillis, certificate);
@@ -111,16 +111,16 @@ public final class ClusterNode {
     }
 
     /**
-     * Starts a node; returns when it serves.
+     * Starts a node and blocks until it is ready.
      *
-     * @throws StartException if it cannot; nothing is left running
+     * @throws StartException if startup fails; components that were already started are stopped
      */
     public static Server<Addresses> start(Settings settings) {
         return Server.start(started -> new ClusterNode(settings, started).compose());
     }
 
     private Addresses compose() throws IOException, InterruptedException {
-        // Fails at once if a port is taken, before anything slow begins.
+        // Fail fast if a port is in use.
         OpenPorts.of(settings, ports()).close();
         DataDirectory directory = started.add(
                 "data directory", DataDirectory.open(settings.get(Settings.DATA), NodeFile.NAME), DataDirectory::close);
@@ -183,14 +183,14 @@ public final class ClusterNode {
                 chunkChecks,
                 CheckpointChecks.start(vertx, checkpoints, self.node(), all.state::ownerOf),
                 partitions.streamsNames());
-        NodeInfo me = open(joined, self.node(), all, wire, health, metrics, integrity);
+        NodeInfo me = startListeners(joined, self.node(), all, wire, health, metrics, integrity);
 
         membership.announce(registry, me);
         health.opened();
         started.add("ownership", keeper, k -> ClusterMembership.handOver(registry, me, k::end, all.state));
         started.add("readiness", health, Health::closing);
         ClusterMembership.awaitOwners(all.state, partitions);
-        LOG.info("node {} of cluster {} serves", me.id(), self.facts().id());
+        LOG.info("Started node {} of cluster {}", me.id(), self.facts().id());
         own.check(vertx);
         return new Addresses(
                 (security.tls().isOn() ? "tls://" : "") + me.controller(),
@@ -199,7 +199,7 @@ public final class ClusterNode {
                 security.ready());
     }
 
-    /** The ports that this node listens on. */
+    /** Returns the port settings for this node's roles. */
     private List<Setting<Integer>> ports() {
         List<Setting<Integer>> ports = new ArrayList<>();
         if (roles.contains(Role.CONTROLLER)) {
@@ -212,8 +212,8 @@ public final class ClusterNode {
         return ports;
     }
 
-    /** Opens the ports of this node's roles; returns what the node announces to others. */
-    private NodeInfo open(
+    /** Starts the listeners for this node's roles and returns the node information to register. */
+    private NodeInfo startListeners(
             ClusteredVertx.Joined joined,
             String id,
             AllPartitions all,
@@ -248,7 +248,11 @@ public final class ClusterNode {
         return control.port();
     }
 
-    /** @param controllerPort of this node, 0 if it has none: then the gateway gets a controller of its own */
+    /**
+     * Creates the gateway routes.
+     *
+     * @param controllerPort the local controller port, or 0 to start an internal controller for the gateway
+     */
     private Faces.Routes gateway(
             Vertx vertx,
             String node,
@@ -281,7 +285,7 @@ public final class ClusterNode {
         };
     }
 
-    /** The address that stands for a port that this node does not have. */
+    /** Returns the placeholder address for a listener that this node does not run. */
     private Endpoint nowhere() {
         return new Endpoint(exposure.advertised(), 0);
     }
@@ -316,7 +320,7 @@ public final class ClusterNode {
                                 listener,
                                 certificate.map(own -> new ClusteredVertx.Encryption(own.keys(), own.authority()))),
                         START_LIMIT),
-                j -> Await.result("ending", j.vertx().close(), END_LIMIT));
+                j -> Await.result("shutdown", j.vertx().close(), END_LIMIT));
         joined.vertx().exceptionHandler(cause -> FatalErrors.handle("an event loop", cause));
         return joined;
     }
@@ -329,7 +333,7 @@ public final class ClusterNode {
                         PartitionHost.start(
                                 vertx, Server.EVENT_LOOPS, HostOptions.DEFAULT, (name, cause) -> fenced.tell(name)),
                         START_LIMIT),
-                h -> Await.result("ending", h.close(), END_LIMIT));
+                h -> Await.result("shutdown", h.close(), END_LIMIT));
     }
 
     private static void bus(Vertx vertx, String me, AllPartitions all, NodeMetrics metrics) {
@@ -361,7 +365,7 @@ public final class ClusterNode {
         PartitionKeeper.Places places = new PartitionKeeper.Places() {
             @Override
             public void open(String partition) {
-                LOG.info("{} is opened here", partition);
+                LOG.info("Opening partition {}", partition);
                 partitions.open(partition);
             }
 
@@ -372,15 +376,15 @@ public final class ClusterNode {
 
             @Override
             public void close(String partition, Runnable closed) {
-                LOG.info("{} is closed here", partition);
+                LOG.info("Closing partition {}", partition);
                 partitions.close(partition).onComplete(done -> closed.run());
             }
 
             @Override
             public void abandon(String partition, Runnable closed) {
-                LOG.info("{} is abandoned here", partition);
+                LOG.info("Abandoning partition {}", partition);
                 partitions
-                        .abandon(partition, "this node has lost its session with ZooKeeper")
+                        .abandon(partition, "this node has lost its ZooKeeper session")
                         .onComplete(done -> closed.run());
             }
 
@@ -394,7 +398,9 @@ public final class ClusterNode {
         return new PartitionKeeper(me, kinds, registry, places, loop, MOVES);
     }
 
-    /** Partitions that the disk of this node keeps from opening. Another node may be able to open them. */
+    /**
+     * Returns the partitions that cannot be opened because of the local disk. Another node may be able to open them.
+     */
     private static Set<String> unopenable(PartitionHost host) {
         return host.partitions().stream()
                 .filter(HostedPartition::isDiskInTheWay)
@@ -406,7 +412,7 @@ public final class ClusterNode {
         return slots.stream().mapToInt(Integer::intValue).toArray();
     }
 
-    /** The partitions of all nodes, and which node has each. */
+    /** All partitions in the cluster, and their owners. */
     private record AllPartitions(
             Partitions<SegmentCommand, SegmentReply> segments,
             Partitions<StreamCommand, StreamReply> streams,
@@ -422,8 +428,8 @@ public final class ClusterNode {
     }
 
     /**
-     * Tells the keeper of fenced partitions. The host needs this before there is a keeper; partitions are opened, and can
-     * be fenced, only after that.
+     * Notifies the keeper of fenced partitions. The host needs this callback before the keeper exists, but no partition
+     * is opened, or fenced, until the keeper is set.
      */
     private static final class Fenced {
         private volatile Consumer<String> keeper = name -> {};

@@ -12,11 +12,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Collects the problems of all nodes. Each node publishes its own in ZooKeeper within two seconds of a change, so a caller needs neither
- * an account nor a route to the nodes.
+ * Collects the problems of all nodes. Each node publishes its problems to ZooKeeper within two seconds of a change, so
+ * the caller needs neither an account nor network access to the nodes.
  */
 public final class ClusterProblems {
-    /** A node repeats an unchanged report about twice a minute. */
+    /** A node republishes an unchanged report about twice a minute. */
     private static final Duration MAX_REPORT_AGE = Duration.ofMinutes(3);
 
     private ClusterProblems() {}
@@ -39,7 +39,7 @@ public final class ClusterProblems {
                         "report_outdated",
                         node,
                         "its last report is from " + Instant.ofEpochMilli(report.writtenMillis()),
-                        "check the log of the node and the clock of this machine"));
+                        "check the node's log and this machine's clock"));
             }
         });
         reporters.forEach((problem, nodes) -> problems.add(new ReportedProblem(
@@ -56,7 +56,7 @@ public final class ClusterProblems {
                     "partition_unowned",
                     "partitions",
                     "no node owns " + String.join(", ", ownerless),
-                    "a failover takes some seconds; if this persists, start a node"));
+                    "a failover takes a few seconds; if this persists, start a node"));
         }
         return problems;
     }

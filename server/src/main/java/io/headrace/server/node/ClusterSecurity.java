@@ -16,18 +16,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the processes of a cluster with access control have in common: an authority, by whose certificates they know each other,
- * the accounts of users, and the keys that sign tokens. All of it is made in one folder, from which each machine gets its part.
+ * Manages the security material that cluster processes share: the CA for mutual TLS, the user accounts, and the token
+ * signing keys. All files are generated in one directory and distributed to the machines from there.
  */
 public final class ClusterSecurity {
     private ClusterSecurity() {}
 
     /**
-     * Makes what is missing in a folder: authority, administrator, keys, and the certificate of a machine.
+     * Creates the CA, the administrator account, the signing keys and a machine certificate, unless they already exist.
      *
-     * @param hosts names and addresses of the machine; the first one names the file
+     * @param hosts the machine's host names and addresses; the first determines the file name
      * @return the file for {@link Settings#CLUSTER_CERTIFICATE}
-     * @throws IOException if something cannot be made
+     * @throws IOException if a file cannot be created
      */
     public static Path prepare(Path folder, List<String> hosts) throws IOException {
         Files.createDirectories(folder);
@@ -43,30 +43,29 @@ public final class ClusterSecurity {
     }
 
     /**
-     * The certificate of a server, bookie or node.
+     * Loads the certificate of a ZooKeeper server, bookie or node.
      *
-     * @return empty if it runs without access control
-     * @throws StartException if it should have one and has none, or the other way round
+     * @return empty if security is off
+     * @throws StartException if security is on without a certificate, or a certificate is set while security is off
      */
     public static Optional<ProcessCertificate> ofServer(Settings settings) {
         boolean isOn = settings.get(Settings.SECURITY) == Settings.Security.ON;
         String option = "--" + Settings.CLUSTER_CERTIFICATE.name();
         if (isOn && settings.get(Settings.CLUSTER_CERTIFICATE).isEmpty()) {
-            throw new StartException("in a cluster --security on needs " + option
-                    + ", by which its processes know each other: make one with headrace cluster certificate HOST");
+            throw new StartException("in a cluster, --security on requires " + option
+                    + " for mutual authentication: create a certificate with headrace cluster certificate HOST");
         }
         if (!isOn && settings.get(Settings.CLUSTER_CERTIFICATE).isPresent()) {
-            throw new StartException(
-                    option + " needs --security on: without that, clients would not be asked who they are");
+            throw new StartException(option + " requires --security on; otherwise clients would not be authenticated");
         }
         return of(settings);
     }
 
     /**
-     * The certificate of a process that only looks at a cluster, if it was given one. From now on this process encrypts its
-     * connections to ZooKeeper with it.
+     * Loads the certificate of an administrative tool, if configured, and uses it for all subsequent ZooKeeper
+     * connections of this process.
      *
-     * @throws StartException if it cannot be used
+     * @throws StartException if the certificate is unreadable or invalid
      */
     public static Optional<ProcessCertificate> of(Settings settings) {
         Optional<ProcessCertificate> certificate = settings.get(Settings.CLUSTER_CERTIFICATE)
@@ -83,8 +82,8 @@ public final class ClusterSecurity {
     private static void check(ProcessCertificate own) {
         for (Path path : List.of(own.file(), own.authority())) {
             if (!Files.isReadable(path)) {
-                throw new StartException(path + " is not there, or this user may not read it: correct --"
-                        + Settings.CLUSTER_CERTIFICATE.name() + " or --" + Settings.CLUSTER_TRUST.name());
+                throw new StartException(path + " does not exist or is not readable: check --"
+                        + Settings.CLUSTER_CERTIFICATE.name() + " and --" + Settings.CLUSTER_TRUST.name());
             }
         }
         try {

@@ -18,10 +18,12 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest view of the cluster: finds the owners of partitions and the addresses of nodes, and passes changes on to a
- * listener. May be asked from any thread. When the session is lost, commands still go to the last known owner, since a node
- * that no longer has the partition says so. Clients are told nothing then: they would trust an old address, fail there, and
- * ask here again.
+ * Holds the latest cluster view, resolves partition owners and node addresses, and forwards changes to a listener.
+ * Queries are thread-safe.
+ *
+ * <p>After a session loss, commands still go to the last known owner, which rejects them if it no longer owns the
+ * partition. Client lookups return no address, because a client would fail at a stale address and then query this node
+ * again.
  */
 final class ClusterState implements Registry.Listener, Directory {
     private final String me;
@@ -32,12 +34,12 @@ final class ClusterState implements Registry.Listener, Directory {
     private volatile boolean current;
     private volatile Registry.@Nullable Listener next;
 
-    /** @param me this node's id */
+    /** @param me this node's ID */
     ClusterState(String me, Partitions<SegmentCommand, SegmentReply> segments, List<String> segmentsNames) {
         this(me, segments, segmentsNames, HandOvers.LIMIT);
     }
 
-    /** @param handOverLimit how long clients wait for a partition that moves */
+    /** @param handOverLimit the maximum time that clients wait for a handover */
     ClusterState(
             String me,
             Partitions<SegmentCommand, SegmentReply> segments,
@@ -49,7 +51,7 @@ final class ClusterState implements Registry.Listener, Directory {
         this.handOvers = new HandOvers(segmentsNames, handOverLimit);
     }
 
-    /** Sets the listener that changes are passed on to; null for none. */
+    /** Sets the listener that receives changes, or removes it if null. */
     void tell(Registry.@Nullable Listener listener) {
         next = listener;
     }
@@ -58,17 +60,20 @@ final class ClusterState implements Registry.Listener, Directory {
         return view;
     }
 
-    /** Whether the view is up to date. Without a session this node has no partitions and does not know their owners. */
+    /**
+     * Returns whether the view is current. Without a session, this node owns no partitions and cannot determine their
+     * owners.
+     */
     boolean isCurrent() {
         return current;
     }
 
-    /** Whether clients that ask here for a segment may have to wait, because its partition moves. */
+    /** Returns whether a handover in progress may delay segment lookups on this node. */
     boolean isHandingOver() {
         return !handOvers.haveEnded();
     }
 
-    /** Whether another node is known to have the partition of segments with this index. */
+    /** Returns whether another node is known to own the segments partition with this index. */
     boolean isElsewhere(int partition) {
         return current
                 && view.ownerOf(segmentsNames.get(partition))
@@ -77,8 +82,8 @@ final class ClusterState implements Registry.Listener, Directory {
     }
 
     /**
-     * Id of the node that commands for a partition go to. Null if no live node has the partition, or if this node has not
-     * been announced yet: others could not send it their replies.
+     * Returns the ID of the node that receives a partition's commands. Returns null if no live node owns the partition,
+     * or if this node is not yet registered and therefore cannot receive replies.
      */
     @Nullable
     String ownerOf(String partition) {
@@ -88,14 +93,14 @@ final class ClusterState implements Registry.Listener, Directory {
                 : null;
     }
 
-    /** Address of a node's event bus; null if the node is not alive. */
+    /** Returns a node's event bus address, or null if the node is not live. */
     @Nullable
     Endpoint busOf(String node) {
         NodeInfo found = view.nodes().get(node);
         return found == null ? null : found.bus();
     }
 
-    /** Where a node answers over HTTP; null if the node is not alive. */
+    /** Returns a node's HTTP address, or null if the node is not live. */
     @Nullable
     Endpoint httpOf(String node) {
         NodeInfo found = view.nodes().get(node);
@@ -138,12 +143,12 @@ final class ClusterState implements Registry.Listener, Directory {
     }
 
     /**
-     * If the partition has no owner this is the next one: a client that comes too early is turned away there and asks
-     * again.
+     * Falls back to the expected next owner of an unowned partition. A client that arrives too early is rejected and
+     * repeats the lookup.
      */
     private Optional<Endpoint> storeOfPartition(String partition) {
         if (!current) {
-            return Optional.empty(); // another controller is asked
+            return Optional.empty(); // the client tries another controller
         }
         ClusterView now = view;
         return now.ownerOf(partition).or(() -> nextOwner(now, partition)).map(NodeInfo::store);

@@ -31,15 +31,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the storage that all nodes of a cluster share: logs on the bookies, and long-term storage, which also has the checkpoints.
- * Waits for it: only for the start of a node.
+ * Opens the storage shared by all cluster nodes: the logs on the bookies, and long-term storage, which also holds the
+ * checkpoints. Methods block, so use them only during startup.
  */
 public final class ClusterStorage {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterStorage.class);
 
     private static final Duration START_LIMIT = Duration.ofSeconds(60);
 
-    /** Pause between two attempts to write to the bookies. */
+    /** Delay between attempts to write to the bookies. */
     private static final int BOOKIES_MILLIS = 500;
 
     private final Settings settings;
@@ -50,8 +50,8 @@ public final class ClusterStorage {
     private final URI tier;
 
     /**
-     * @param certificate by which other processes of the cluster know this one, if they ask
-     * @throws StartException if the settings name no storage
+     * @param certificate authenticates this node to other cluster processes; empty if security is off
+     * @throws StartException if no long-term storage is configured
      */
     ClusterStorage(
             Settings settings,
@@ -66,14 +66,14 @@ public final class ClusterStorage {
         this.certificate = certificate;
         this.tier = settings.get(Settings.TIER2)
                 .filter(address -> !address.equals(Settings.NO_TIER2))
-                .orElseThrow(() -> new StartException("a node of a cluster needs --" + Settings.TIER2.name()
-                        + ", the long-term storage that all nodes share"));
+                .orElseThrow(() -> new StartException("a cluster node requires --" + Settings.TIER2.name()
+                        + ", the long-term storage shared by all nodes"));
     }
 
     /**
-     * Opens the storage that all nodes share. A node with another one, such as a directory that is not mounted yet, does
-     * not start: it would take partitions from other nodes and could not open any. Nor does one with the storage of another cluster,
-     * or with ZooKeeper data that is older than the storage.
+     * Opens the shared long-term storage. Startup fails with the wrong storage, such as an unmounted directory, because
+     * the node would acquire partitions that it cannot open. It also fails if the storage belongs to another cluster or
+     * is newer than the ZooKeeper data.
      */
     LongTermStorage longTermStorage(Path data, PartitionCounts counts, ClusterFacts facts)
             throws IOException, InterruptedException {
@@ -90,7 +90,7 @@ public final class ClusterStorage {
                         storage -> issuer),
                 LongTermStorage::close);
         ClusterLabel label = tier2.clusterLabel();
-        // Neither the cluster nor the storage is tied to the other before both are known to be free.
+        // Bind the cluster and the storage to each other only after verifying that neither is bound elsewhere.
         try {
             label.verify(facts.id());
         } catch (StorageException e) {
@@ -104,7 +104,10 @@ public final class ClusterStorage {
         return tier2;
     }
 
-    /** Connects to the log. If a whole cluster starts, its bookies may take longer than this node, and are waited for. */
+    /**
+     * Connects to the log store. Waits for the bookies, which may start later than this node when the whole cluster
+     * starts.
+     */
     BookKeeperLogStore logs() throws InterruptedException {
         long deadline = System.nanoTime() + START_LIMIT.toNanos();
         boolean isTold = false;
@@ -114,13 +117,13 @@ public final class ClusterStorage {
             } catch (LogException e) {
                 if (System.nanoTime() > deadline) {
                     throw new StartException(
-                            "this node cannot write to the bookies (" + e.getMessage()
-                                    + "): start them, or correct the network between them and this node; headrace doctor"
-                                    + " names those that it cannot reach",
+                            "cannot write to the bookies (" + e.getMessage()
+                                    + "): start them, or check the network; headrace doctor lists unreachable"
+                                    + " bookies",
                             e);
                 }
                 if (!isTold) {
-                    LOG.info("waiting for the bookies: {}", e.getMessage());
+                    LOG.info("Waiting for the bookies: {}", e.getMessage());
                     isTold = true;
                 }
             }
@@ -129,8 +132,8 @@ public final class ClusterStorage {
     }
 
     /**
-     * A node that reaches ZooKeeper but not the bookies would take partitions from other nodes and could not open any. One
-     * that only serves as a gateway needs no bookies.
+     * Connects and verifies that the bookies are writable. Otherwise a node that reaches only ZooKeeper would acquire
+     * partitions that it cannot open. Gateway-only nodes skip the check.
      */
     private BookKeeperLogStore writableLogs() throws InterruptedException {
         BookKeeperLogStore logs = BookKeeperLogStore.connect(logOptions());
@@ -147,12 +150,12 @@ public final class ClusterStorage {
         }
     }
 
-    /** The address of a cluster's checkpoints within its long-term storage. */
+    /** Returns the location of a cluster's checkpoints within its long-term storage. */
     public static URI checkpointAddress(URI longTermStorage) {
         return LongTermStorage.below(longTermStorage, "checkpoints");
     }
 
-    /** The options for a cluster's logs, with the default session timeout. */
+    /** Returns the log options for a cluster, with the default session timeout. */
     public static LogOptions logOptions(Settings settings, String zooKeeper, Optional<ProcessCertificate> certificate) {
         Quorums bookies = settings.get(Settings.BOOKIES);
         return LogOptions.of(zooKeeper)
@@ -163,12 +166,12 @@ public final class ClusterStorage {
 
     private LogOptions logOptions() {
         return logOptions(settings, zooKeeper, certificate)
-                // The loss of this session costs nothing, and a short one keeps logs from waiting long for a silent
+                // Losing this session is harmless, and a short timeout limits how long logs wait for an unresponsive
                 // server.
                 .withSession(sessionMillis);
     }
 
-    /** Checkpoints are stored beside the data, where the next owner of a partition finds them. */
+    /** Opens the checkpoint store in long-term storage, where a partition's next owner can read it. */
     RocksCheckpointStore checkpoints(Path data, StorageClaim claim) throws IOException {
         ChunkStorage chunks = started.add("chunks", ChunkStorages.open(checkpointAddress(tier)), ChunkStorage::close);
         return started.add(

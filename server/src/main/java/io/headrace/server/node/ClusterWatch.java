@@ -25,36 +25,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks for problems between a node and its cluster: other nodes whose event bus it cannot reach, and a clock that differs
- * from ZooKeeper's. Reports them in the log when they change, in {@code /health}, and in ZooKeeper for {@code headrace
- * cluster status}.
+ * Monitors event bus connectivity to other nodes, and clock skew relative to ZooKeeper. Changes are logged; the current
+ * state is reported in {@code /health} and published to ZooKeeper for {@code headrace cluster status}.
  *
- * <p>{@link #look} is called on one thread; the rest may be asked from any.
+ * <p>{@link #look} must be called from a single thread. All other methods are thread-safe.
  */
 final class ClusterWatch {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterWatch.class);
 
     static final long PERIOD_MILLIS = 2_000;
 
-    /** Time limit for a connection to another node. */
+    /** Connect timeout for probing another node. */
     static final int LIMIT_MILLIS = 2_000;
 
-    /** If nothing changes, this many looks pass between two reports. */
+    /** Number of checks between reports while nothing changes. */
     static final int SILENT_LOOKS = 15;
 
     /**
-     * Failed attempts in a row that make a node unreachable. One is not enough: a node that ends stays in the view for a
-     * moment.
+     * Consecutive failures after which a node is considered unreachable. One is not enough, because a stopping node
+     * stays in the view briefly.
      */
     private static final int FAILURES = 2;
 
-    /** Where reports are written. */
+    /** Publishes node reports. */
     @FunctionalInterface
     interface Reports {
         /**
-         * Tries to write a report.
+         * Writes a report on a best-effort basis.
          *
-         * @param written if it was written, called with the time of that by ZooKeeper's clock, in milliseconds since 1970
+         * @param written called on success with ZooKeeper's timestamp for the write, in epoch milliseconds
          */
         void write(NodeReport report, LongConsumer written);
     }
@@ -74,13 +73,13 @@ final class ClusterWatch {
     private volatile long aheadMillis;
 
     /**
-     * A watch that has not looked yet.
+     * Creates a monitor without running a check.
      *
-     * @param me this node's id
-     * @param partitions of the cluster
+     * @param me this node's ID
+     * @param partitions the cluster's partition counts
      * @param isCurrent whether the view is up to date
-     * @param reach tries to connect to an address; gives the reason if that fails, else nothing
-     * @param clock of this node, in milliseconds since 1970
+     * @param reach connects to an address and yields the failure reason, or empty on success
+     * @param clock the local time in epoch milliseconds
      */
     ClusterWatch(
             String me,
@@ -99,12 +98,15 @@ final class ClusterWatch {
         this.clock = clock;
     }
 
-    /** Includes the problems of this node in its reports. The source must not block. */
+    /** Sets the source of the problems included in this node's reports. The source must not block. */
     void reportProblems(Supplier<List<ReportedProblem>> source) {
         problemSource = source;
     }
 
-    /** Tries to reach all other nodes, and reports. Succeeds when that has been done; calls must not overlap. */
+    /**
+     * Probes all other nodes and publishes a report if one is due. Must not be called again until the returned future
+     * completes.
+     */
     Future<Void> look() {
         Map<String, String> found = new ConcurrentHashMap<>();
         List<Future<?>> attempts = new ArrayList<>();
@@ -141,9 +143,9 @@ final class ClusterWatch {
         new TreeMap<>(found).forEach((id, reason) -> {
             if (!before.containsKey(id)) {
                 LOG.warn(
-                        "node {} cannot be reached from here at the address that it advertises for its event bus, {}:"
-                                + " commands to its partitions fail. Correct --advertised-bus or --advertised-host"
-                                + " there, or the network in between",
+                        "Cannot reach node {} at its advertised event bus address ({}); commands to its"
+                                + " partitions will fail. Check --advertised-bus and --advertised-host on that"
+                                + " node, and the network",
                         id,
                         reason);
             }
@@ -151,13 +153,13 @@ final class ClusterWatch {
         before.keySet().stream()
                 .filter(id -> !found.containsKey(id))
                 .sorted()
-                .forEach(id -> LOG.info("node {} can be reached again, or has ended", id));
+                .forEach(id -> LOG.info("Node {} is reachable again or has left the cluster", id));
     }
 
     private void report() {
         long before = clock.getAsLong();
         reports.write(new NodeReport(before, unreachable, problems), written -> {
-            // ZooKeeper wrote the report between these two moments.
+            // ZooKeeper wrote the report between the two clock readings, so use their midpoint.
             compareClocks((before + clock.getAsLong()) / 2 - written);
         });
     }
@@ -167,11 +169,11 @@ final class ClusterWatch {
         aheadMillis = ahead;
         if (clockDiffers() && !differed) {
             LOG.warn(
-                    "this node's clock {}: correct one of them. Nothing is lost by that, but what goes by the clock, such as"
-                            + " retention by time, is off by as much",
+                    "This node's clock {}; synchronize the clocks. The skew does not affect durability,"
+                            + " but it shifts time-based features such as retention",
                     Clocks.difference(ahead));
         } else if (differed && !clockDiffers()) {
-            LOG.info("this node's clock agrees with ZooKeeper's again");
+            LOG.info("This node's clock is back in sync with ZooKeeper's");
         }
     }
 
@@ -179,7 +181,7 @@ final class ClusterWatch {
         return Clocks.differ(aheadMillis);
     }
 
-    /** Whether this node has a session with ZooKeeper, without which it is not part of the cluster. */
+    /** Returns whether this node has a ZooKeeper session and is therefore a cluster member. */
     boolean isInCluster() {
         return isCurrent.getAsBoolean();
     }
@@ -192,12 +194,12 @@ final class ClusterWatch {
         return unreachable.size();
     }
 
-    /** How far this node's clock is ahead of ZooKeeper's; negative if it is behind. */
+    /** Returns how far this node's clock is ahead of ZooKeeper's; negative if it is behind. */
     long clockAheadMillis() {
         return aheadMillis;
     }
 
-    /** For {@code /health}. */
+    /** Returns the cluster section of {@code /health}. */
     JsonObject toJson() {
         ClusterView now = view.get();
         JsonObject reasons = new JsonObject();

@@ -48,23 +48,24 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 
-/** Opens the ports of a server, and sees that they are closed when it ends. */
+/** Starts a server's listeners and registers them for shutdown. */
 public final class Faces {
     /** The ports of a standalone server. */
     public static final List<Setting<Integer>> PORTS =
             List.of(Settings.CONTROLLER_PORT, Settings.STORE_PORT, Settings.HTTP_PORT);
 
-    /** The first port with TLS loads its libraries, which takes long on a machine that has little of a processor. */
+    /** The first TLS listener loads the TLS libraries, which is slow on CPU-constrained machines. */
     private static final Duration OPEN_LIMIT = Duration.ofSeconds(60);
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(3);
 
     /**
-     * Back-pressure: bytes of unanswered requests, over all connections to the segment store, beyond which none is read.
+     * Backpressure limit: the segment store stops reading when in-flight requests across all connections exceed this
+     * size.
      */
     private static final long REQUEST_BYTES = 128L << 20;
 
-    /** When the JVM's metrics begin: after the start, and the clients that have waited for it. */
+    /** Delays JVM metrics collection until startup has finished and the queued clients have been served. */
     private static final long OBSERVE_JVM_MILLIS = 10_000;
 
     private final Settings settings;
@@ -73,7 +74,7 @@ public final class Faces {
     private final OpenPorts open;
     private final ServerSecurity security;
 
-    /** @param open ports that are open already; the caller lets clients in, except at the HTTP port */
+    /** @param open the pre-bound ports; the caller enables accepting on all of them except the HTTP port */
     Faces(Settings settings, Exposure exposure, Started started, OpenPorts open, ServerSecurity security) {
         this.security = security;
         this.settings = settings;
@@ -82,7 +83,7 @@ public final class Faces {
         this.open = open;
     }
 
-    /** What all connections to the segment store share. */
+    /** Creates the state shared by all segment store connections. */
     WireNode node(Partitions<SegmentCommand, SegmentReply> segments) {
         return new WireNode(
                 segments,
@@ -96,10 +97,10 @@ public final class Faces {
     }
 
     /**
-     * Opens the port of the segment store.
+     * Starts the segment store listener.
      *
-     * @param instances event loops that share its connections
-     * @return the port
+     * @param instances the number of event loops that share its connections
+     * @return the bound port
      */
     int store(Vertx vertx, WireNode node, int instances) throws InterruptedException {
         Queue<WireVerticle> verticles = new ConcurrentLinkedQueue<>();
@@ -115,7 +116,7 @@ public final class Faces {
         return verticles.element().port();
     }
 
-    /** Opens the port of the controller; returns what serves it. */
+    /** Starts the controller listener and returns its verticle. */
     ControlVerticle controller(Vertx vertx, Partitions<StreamCommand, StreamReply> streams, Directory directory)
             throws InterruptedException {
         ControlVerticle control = new ControlVerticle(
@@ -129,7 +130,7 @@ public final class Faces {
         return control;
     }
 
-    /** Opens a controller for this process alone, on a free port of loopback; returns where it is. */
+    /** Starts an internal controller on an ephemeral loopback port and returns its URI. */
     URI ownController(Vertx vertx, Partitions<StreamCommand, StreamReply> streams, Directory directory)
             throws InterruptedException {
         String host = InetAddress.getLoopbackAddress().getHostAddress();
@@ -139,29 +140,33 @@ public final class Faces {
                 directory,
                 security.access(),
                 security.tls());
-        String id = Await.result("opening a controller for this process", vertx.deployVerticle(control), OPEN_LIMIT);
-        started.add("own controller", id, i -> Await.result("closing it", vertx.undeploy(i), CLOSE_LIMIT));
+        String id = Await.result("starting the internal controller", vertx.deployVerticle(control), OPEN_LIMIT);
+        started.add(
+                "internal controller", id, i -> Await.result("closing the listener", vertx.undeploy(i), CLOSE_LIMIT));
         return URI.create((security.tls().isOn() ? "tls://" : "tcp://") + new Endpoint(host, control.port()));
     }
 
-    /** What is served over HTTP beside {@code /health}. */
+    /** Additional HTTP routes to serve alongside {@code /health}. */
     interface Routes {
         /**
-         * Adds them.
+         * Registers the routes.
          *
-         * @param login has seen each request before they do
+         * @param login the authentication handler, which runs before these routes
          */
         void mount(Router router, Login login);
     }
 
-    /** A client inside the server, for {@link #gateway} and {@link #measureGroups}. It also writes the audit. */
+    /**
+     * Creates the internal client used by {@link #gateway} and {@link #measureGroups}, and starts the audit writer on
+     * it.
+     */
     HeadraceClient client(URI controller) {
         ClientOptions options = ClientOptions.of(controller).withLoops(1).withDeadline(ResponseDeadline.CALLS);
         if (security.own().isPresent()) {
             options = options.withCredentials(security.own().get())
                     .withTrust(security.authority().orElseThrow());
         }
-        HeadraceClient client = started.add("own client", HeadraceClient.connect(options), HeadraceClient::close);
+        HeadraceClient client = started.add("internal client", HeadraceClient.connect(options), HeadraceClient::close);
         security.audit()
                 .ifPresent(log -> started.add(
                         "audit",
@@ -171,13 +176,16 @@ public final class Faces {
         return client;
     }
 
-    /** Measures the lag of reader groups in scopes that are served here. */
+    /** Starts monitoring reader group lag for the scopes that this node serves. */
     void measureGroups(Partitions<StreamCommand, StreamReply> streams, HeadraceClient client, Metrics metrics) {
-        GroupLags lags = started.add("lag of reader groups", new GroupLags(streams, client), GroupLags::close);
+        GroupLags lags = started.add("reader group lag monitor", new GroupLags(streams, client), GroupLags::close);
         metrics.add(lags::addTo);
     }
 
-    /** Administration, the console, and events, which are read and written through a client. */
+    /**
+     * Returns the routes for the admin API, the console and the data API. The data API reads and writes events through
+     * the client.
+     */
     Routes gateway(Vertx vertx, HeadraceClient client, Partitions<StreamCommand, StreamReply> streams) {
         return (router, login) -> {
             DataApi.mount(router, vertx, client, dataOptions(), login);
@@ -192,11 +200,11 @@ public final class Faces {
                 .withOrigins(settings.get(Settings.HTTP_ORIGINS));
     }
 
-    /** Opens the port of {@code /health}, {@code /metrics} and {@code more}; returns the port. */
+    /** Starts the HTTP listener with {@code /health}, {@code /metrics} and {@code more}, and returns the bound port. */
     int http(Vertx vertx, Supplier<HealthServer.Report> report, Metrics metrics, Routes more)
             throws InterruptedException {
         started.add("metrics", metrics, Metrics::close);
-        // Also if nobody scrapes: a debug bundle tells of the garbage collections before it.
+        // Collect JVM metrics even without a scraper, so that a debug bundle includes earlier garbage collections.
         vertx.setTimer(OBSERVE_JVM_MILLIS, timer -> {
             var unused = vertx.executeBlocking(Executors.callable(metrics::observeJvm));
         });
@@ -225,18 +233,17 @@ public final class Faces {
             });
             return listening.future();
         });
-        // Clients are let in before the server is ready: /health says whether it is, and monitoring asks from the
-        // beginning.
+        // Accept HTTP clients before the server is ready, because monitoring polls /health during startup.
         open.letIn(settings.get(Settings.HTTP_PORT));
         security.tls().opened(server::updateSSLOptions);
-        started.add("HTTP", server, s -> Await.result("closing it", s.close(), CLOSE_LIMIT));
+        started.add("HTTP", server, s -> Await.result("closing the listener", s.close(), CLOSE_LIMIT));
         return server.actualPort();
     }
 
     private void deploy(Vertx vertx, Setting<Integer> setting, Supplier<Future<String>> deployment)
             throws InterruptedException {
         String id = listening(setting, deployment);
-        started.add(setting.name(), id, i -> Await.result("closing it", vertx.undeploy(i), CLOSE_LIMIT));
+        started.add(setting.name(), id, i -> Await.result("closing the listener", vertx.undeploy(i), CLOSE_LIMIT));
     }
 
     private <T> T listening(Setting<Integer> setting, Supplier<Future<T>> server) throws InterruptedException {

@@ -30,12 +30,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * Measures the lag of reader groups again and again, in the background: a scrape only reads what was measured last. Each
- * node measures the groups whose scopes it serves, up to a number, one after another and as any client would. That may
- * take a tenth of the time at most.
+ * Periodically measures reader group lag in the background; a scrape returns the latest result. Each node measures up
+ * to {@link #MAX_GROUPS} groups in the scopes it serves, sequentially and through the regular client API. Measuring
+ * takes at most 10% of the elapsed time.
  */
 final class GroupLags implements AutoCloseable {
-    /** Most groups that are measured by a node. */
+    /** Maximum number of groups measured per node. */
     static final int MAX_GROUPS = 100;
 
     private static final long MIN_PAUSE_MILLIS = 15_000;
@@ -43,10 +43,10 @@ final class GroupLags implements AutoCloseable {
     private static final long PATIENCE_SECONDS = 10;
 
     /**
-     * How far a group is behind.
+     * The lag of one reader group.
      *
-     * @param group {@code scope/group}
-     * @param oldest when its oldest unread event came; empty if there is none
+     * @param group the name in the form {@code scope/group}
+     * @param oldest the arrival time of the oldest unread event; empty if the group has caught up
      */
     private record Lag(String group, long bytes, Optional<Instant> oldest) {
 
@@ -63,19 +63,19 @@ final class GroupLags implements AutoCloseable {
         }
     }
 
-    /** @param count number of groups, including those that were not measured */
+    /** @param count the total number of groups, including unmeasured ones */
     private record Measured(int count, List<Lag> lags, Instant at) {}
 
     private final Partitions<StreamCommand, StreamReply> streams;
     private final HeadraceClient client;
 
-    /** By name. Each keeps a copy of the group's state, so that only changes are fetched. */
+    /** Reader groups by name. Each caches the group state, so only changes are fetched. */
     private final Map<String, ReaderGroup> groups = new ConcurrentHashMap<>();
 
     private final Disposable rounds;
     private volatile Measured measured = new Measured(0, List.of(), Instant.EPOCH);
 
-    /** Begins to measure after a moment. */
+    /** Starts measuring after an initial delay. */
     GroupLags(Partitions<StreamCommand, StreamReply> streams, HeadraceClient client) {
         this.streams = streams;
         this.client = client;
@@ -101,7 +101,7 @@ final class GroupLags implements AutoCloseable {
         });
     }
 
-    /** Measures all groups once; emits how many milliseconds that took. */
+    /** Measures all groups once and emits the elapsed time in milliseconds. */
     private Single<Long> round() {
         long began = System.nanoTime();
         return Flowable.fromStream(IntStream.range(0, streams.count()).boxed())
@@ -111,7 +111,7 @@ final class GroupLags implements AutoCloseable {
                 .toSingle(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
     }
 
-    /** The groups in a partition; empty if that is on another node, or just moves. */
+    /** Lists a partition's reader groups. Completes empty if the partition is remote or moving. */
     private Maybe<ReaderGroupNames> names(int partition) {
         HostedPartition<StreamCommand, StreamReply> here = streams.at(partition);
         return here == null
@@ -147,7 +147,7 @@ final class GroupLags implements AutoCloseable {
                 .ignoreElement();
     }
 
-    /** Empty if it cannot be measured now. */
+    /** Measures one group. Completes empty on failure or timeout. */
     private Maybe<Lag> lag(String name) {
         return groups.computeIfAbsent(name, this::group)
                 .lag()

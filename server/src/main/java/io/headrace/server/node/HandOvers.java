@@ -12,14 +12,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The partitions of segments that are on their way to another node: their owner gives all away, or they have none. A client that asks for
- * such a segment gets its answer when there is a new owner. The published client would keep an earlier answer for 20 seconds, even
- * if that node has ended, and after its fourth attempt in vain it waits for ten.
+ * Tracks segments partitions that are moving to another node, because their owner is draining or they have no owner.
+ * Lookups for their segments are delayed until a new owner exists. The Pravega client would cache an earlier response
+ * for 20 seconds, even after that node has stopped, and backs off for ten seconds after its fourth failed attempt.
  *
- * <p>Told of views by one thread at a time; may be asked from any.
+ * <p>View updates must not be concurrent. Queries are thread-safe.
  */
 final class HandOvers {
-    /** After this time clients are told what is known: a partition that cannot move goes on serving where it is. */
+    /**
+     * Lookups use the current view after this timeout, because a partition that cannot move stays available on its
+     * owner.
+     */
     static final Duration LIMIT = Duration.ofSeconds(3);
 
     private static final CompletableFuture<Void> NONE = CompletableFuture.completedFuture(null);
@@ -28,7 +31,7 @@ final class HandOvers {
     private final Duration limit;
     private final Map<String, CompletableFuture<Void>> begun = new ConcurrentHashMap<>();
 
-    /** @param limit how long clients wait for one hand-over, from its beginning */
+    /** @param limit the maximum time that clients wait, measured from the start of a handover */
     HandOvers(List<String> partitions, Duration limit) {
         this.partitions = partitions;
         this.limit = limit;
@@ -51,12 +54,12 @@ final class HandOvers {
         }
     }
 
-    /** Completes when clients need not wait for this partition, which usually is at once. */
+    /** Returns a stage that completes when lookups for this partition may proceed. It is usually already complete. */
     CompletionStage<Void> endOf(String partition) {
         return begun.getOrDefault(partition, NONE);
     }
 
-    /** Whether clients need not wait for any partition. */
+    /** Returns whether all handovers have completed or timed out. */
     boolean haveEnded() {
         return begun.values().stream().allMatch(CompletableFuture::isDone);
     }

@@ -23,9 +23,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
-/** Collects what {@code /health} reports. May be asked from any thread. */
+/** Builds the {@code /health} report. Thread-safe. */
 public final class Health {
-    /** A busy disk may take seconds for a sync. One that takes longer keeps all writers waiting, perhaps for ever. */
+    /**
+     * A sync that takes this long is considered stalled. A busy disk may need several seconds, but a stalled one blocks
+     * all writers, possibly indefinitely.
+     */
     public static final long SILENT_SECONDS = 10;
 
     private static final int MAX_REPORTED_PER_KIND = 32;
@@ -40,10 +43,10 @@ public final class Health {
     private volatile boolean isOpen;
 
     /**
-     * Reports on these parts of a server.
+     * Creates a reporter for the given components.
      *
-     * @param journal the log, if that is on this machine
-     * @param cluster watch of the cluster, if this is a node of one
+     * @param journal the local journal; empty on a cluster node
+     * @param cluster the cluster monitor; empty on a standalone server
      */
     Health(
             PartitionHost host,
@@ -59,24 +62,24 @@ public final class Health {
     }
 
     /**
-     * To be called when clients are let in or sent here. Until then the server is not ready, since its start may still
-     * fail.
+     * Call when the server starts accepting clients or is registered in the cluster. Until then it is not ready,
+     * because startup may still fail.
      */
     void opened() {
         isOpen = true;
     }
 
-    /** To be called when the server begins to end, so that load balancers send no more clients. */
+    /** Call at the beginning of shutdown, so that load balancers stop routing clients to this server. */
     void closing() {
         isOpen = false;
     }
 
-    /** Adds a source of problems. It is called on any thread and must not block. */
+    /** Adds a problem source, which may be called from any thread and must not block. */
     void addSource(Supplier<List<Problem>> source) {
         sources.add(source);
     }
 
-    /** The current problems of this node. */
+    /** Returns this node's current problems. */
     List<Problem> problems() {
         List<Problem> problems = new ArrayList<>();
         host.partitions().forEach(partition -> addPartitionProblems(partition, problems));
@@ -99,7 +102,7 @@ public final class Health {
         return problems;
     }
 
-    /** The first problems of each kind: a report must fit into a ZooKeeper node. */
+    /** Returns a limited number of problems of each kind, because a report must fit into a znode. */
     List<ReportedProblem> reportedProblems() {
         Map<Problem.Kind, Integer> counts = new EnumMap<>(Problem.Kind.class);
         return problems().stream()
@@ -137,9 +140,9 @@ public final class Health {
     }
 
     /**
-     * Healthy means that clients are let in, that every partition that is here serves, that writers need not wait for disk
-     * space, that the disk does what it is asked for, and that a node of a cluster is in it: one that is not has no partitions. Long-term storage may be away for a
-     * while, and checkpoints may fail: nothing is lost by that.
+     * Returns the current report. The server is healthy if it accepts clients, all local partitions are serving, the
+     * disk is responsive and has enough space, and, in a cluster, the node has a ZooKeeper session (without one it owns
+     * no partitions). Long-term storage outages and checkpoint failures lose no data, so they do not affect the status.
      */
     HealthServer.Report report() {
         Map<String, Object> states = new TreeMap<>();

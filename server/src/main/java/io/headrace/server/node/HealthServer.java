@@ -24,40 +24,40 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Answers {@code GET /health}: 200 when everything serves, 503 when something does not, with the details as JSON. {@code
- * /health/ready} gives the same status without details, {@code /health/live} is 200 whenever the process answers, {@code
- * /metrics} has all metrics, {@link PravegaHealth} has the paths of Pravega, and {@code /debug} tells programs on this
- * machine what the JVM does.
+ * Serves the health and diagnostic endpoints. {@code GET /health} returns 200 if the server is healthy and 503
+ * otherwise, with details as JSON. {@code /health/ready} returns the same status without details, and
+ * {@code /health/live} always returns 200. {@code /metrics} exposes all metrics, {@link PravegaHealth} adds the
+ * Pravega-compatible paths, and {@code /debug} provides JVM diagnostics to local clients.
  */
 final class HealthServer {
     /**
-     * Limit for the request line, and for all headers together. Either may contain a position in a stream, with some 150
-     * characters for each segment. A browser whose Last-Event-ID is refused never reconnects.
+     * Size limit for the request line, and for all headers combined. Either may contain a stream position, which takes
+     * about 150 characters per segment. A browser never reconnects after its Last-Event-ID is rejected.
      */
     private static final int MAX_HEADER_BYTES = 64 << 10;
 
-    /** Longer than a writer's timeout for an event, so that the client is still told of the failure. */
+    /** Exceeds the writer's per-event timeout, so that the client still receives the error. */
     private static final int IDLE_SECONDS = 90;
 
     /**
-     * Bytes that all peers together may have yet to receive, before one that takes nothing loses its connection. Large
-     * events have a bound of their own and can be at most half of it.
+     * Limit on unsent bytes across all connections, above which stalled clients are disconnected. Large events are
+     * limited separately, to half of this value.
      */
     private static final long UNSENT_BYTES = 128L << 20;
 
     /**
-     * What {@code /health} says.
+     * The {@code /health} response.
      *
-     * @param healthy false makes the answer a 503
+     * @param healthy if false, the status is 503
      */
     record Report(boolean healthy, JsonObject details) {
 
-        /** What may keep requests waiting, for people; empty if nothing does. */
+        /** Returns a human-readable list of conditions that may delay requests, or an empty string. */
         String problem() {
             List<String> problems = new ArrayList<>();
             details.getJsonObject("partitions", new JsonObject()).forEach(partition -> {
                 if (!partition.getValue().equals("serving")) {
-                    problems.add("the partition " + partition.getKey() + " is " + partition.getValue());
+                    problems.add("partition " + partition.getKey() + " is " + partition.getValue());
                 }
             });
             JsonObject disk = details.getJsonObject("disk", new JsonObject());
@@ -66,13 +66,13 @@ final class HealthServer {
             }
             long unanswered = disk.getLong("unansweredSeconds", 0L);
             if (unanswered >= Health.SILENT_SECONDS) {
-                problems.add("the disk has not answered for " + unanswered + " s");
+                problems.add("the disk has not responded for " + unanswered + " s");
             }
             JsonObject storage = details.getJsonObject("longTermStorage", new JsonObject());
             if (!storage.getString("problem", "").isEmpty()) {
                 problems.add("long-term storage: " + storage.getString("problem"));
             } else if (storage.getBoolean("writersWait", false)) {
-                problems.add("writers wait for long-term storage");
+                problems.add("writers are throttled by long-term storage");
             }
             return String.join("; ", problems);
         }
@@ -80,30 +80,30 @@ final class HealthServer {
 
     private HealthServer() {}
 
-    /** Options of the HTTP port. */
+    /** Returns the options for the HTTP listener. */
     static HttpServerOptions options(String host, int port, DataOptions data) {
         return new HttpServerOptions()
                 .setHost(host)
                 .setPort(port)
-                // With HTTP/2 allowed, a connection would not be counted until its first bytes show which version it
-                // speaks.
+                // With HTTP/2 enabled, a connection would not be counted until its first bytes reveal the protocol
+                // version.
                 .setHttp2ClearTextEnabled(false)
                 .setIdleTimeout(IDLE_SECONDS)
                 .setMaxHeaderSize(MAX_HEADER_BYTES)
                 .setMaxInitialLineLength(MAX_HEADER_BYTES)
                 .setWebSocketSubProtocols(DataApi.SUB_PROTOCOLS)
-                // Some clients send a message in one frame, however large it is.
+                // Some clients send each message as a single frame, regardless of size.
                 .setMaxWebSocketFrameSize(data.maxMessageBytes())
                 .setMaxWebSocketMessageSize(data.maxMessageBytes());
     }
 
     /**
-     * Listens.
+     * Starts the HTTP server.
      *
-     * @param connections more are refused
-     * @param router has the other paths
-     * @param report asked on the event loop for each request; must not block
-     * @param metrics all numbers as text; asked on a worker thread
+     * @param connections the connection limit; further connections are rejected
+     * @param router contains the other routes
+     * @param report called on the event loop for each request; must not block
+     * @param metrics renders all metrics as text; called on a worker thread
      */
     static Future<HttpServer> listen(
             Vertx vertx,
@@ -136,15 +136,15 @@ final class HealthServer {
         PravegaHealth.mount(router, () -> report.get().healthy());
         DebugPages.mount(router, vertx, Version.current());
         router.errorHandler(
-                404, context -> HttpAnswers.problem(context.request(), 404, "there is nothing at this path"));
+                404, context -> HttpAnswers.problem(context.request(), 404, "no resource exists at this path"));
         router.errorHandler(
                 405,
                 context -> HttpAnswers.problem(
                         context.request(),
                         405,
-                        "this path does not know the method "
-                                + context.request().method()));
-        router.errorHandler(400, context -> HttpAnswers.problem(context.request(), 400, "the path cannot be decoded"));
+                        "method " + context.request().method() + " is not allowed for this path"));
+        router.errorHandler(
+                400, context -> HttpAnswers.problem(context.request(), 400, "cannot decode the request path"));
         return vertx.createHttpServer(options)
                 .connectionHandler(connection -> accept(connection, limit, unsent))
                 .requestHandler(router)

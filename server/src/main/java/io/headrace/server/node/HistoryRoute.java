@@ -11,13 +11,13 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Answers {@code GET /metrics/history} with the last hour of some metrics. With {@code since}, in milliseconds since 1970, there is only
- * what was measured later, and with {@code group} only the lag of that reader group.
+ * Serves {@code GET /metrics/history}, which returns the last hour of selected metrics. The {@code since} parameter
+ * (epoch milliseconds) selects only later samples, and {@code group} selects only the lag of that reader group.
  */
 final class HistoryRoute {
     private HistoryRoute() {}
 
-    /** Adds the route, and begins to measure. */
+    /** Registers the route and starts sampling. */
     static void mount(Router router, Vertx vertx, Metrics metrics) {
         MetricHistory history = new MetricHistory(metrics);
         look(vertx, history);
@@ -43,7 +43,9 @@ final class HistoryRoute {
             sinceMillis = Long.parseLong(since);
         } catch (NumberFormatException e) {
             HttpAnswers.problem(
-                    context.request(), 400, "since must be a time in milliseconds since 1970, not \"" + since + "\"");
+                    context.request(),
+                    400,
+                    "since must be a time in milliseconds since the Unix epoch, got \"" + since + "\"");
             return;
         }
         vertx.<JsonObject>executeBlocking(() -> history.toJson(sinceMillis, group))

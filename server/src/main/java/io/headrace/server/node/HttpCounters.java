@@ -6,14 +6,17 @@ import io.headrace.server.metrics.Samples;
 import io.vertx.ext.web.RoutingContext;
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** Counts the responses of the HTTP port, by the first digit of the status. May be used from any thread. */
+/** Counts HTTP responses by status class. Thread-safe. */
 final class HttpCounters {
     private static final int CLASSES = 6;
     private static final int PER_CLASS = 100;
 
     private final AtomicLongArray responses = new AtomicLongArray(CLASSES);
 
-    /** Counts the response when it begins, and passes the request on to the next handler. A WebSocket is not counted. */
+    /**
+     * Counts the response when its headers are written, and passes the request to the next handler. WebSocket upgrades
+     * are not counted.
+     */
     void count(RoutingContext context) {
         context.addHeadersEndHandler(
                 nothing -> responses.incrementAndGet(context.response().getStatusCode() / PER_CLASS % CLASSES));

@@ -9,16 +9,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Partitions that are not on the node where they belong. Nodes move them by themselves, a few at a time. */
+/** Finds partitions that are not on their target node. Nodes move these automatically, a few at a time. */
 public final class Moves {
     private Moves() {}
 
     /**
-     * The moves that are still to come, by partition, with the present owner and the target. Without a target any owner is
-     * right.
+     * Returns the pending moves by partition, formatted as {@code owner -> target}. If a partition has no target, any
+     * owner is acceptable.
      *
-     * @param segmentsPartitions how many the cluster has
-     * @param streamsPartitions how many the cluster has
+     * @param segmentsPartitions the number of segments partitions in the cluster
+     * @param streamsPartitions the number of streams partitions in the cluster
      */
     public static SortedMap<String, String> of(int segmentsPartitions, int streamsPartitions, ClusterView view) {
         List<String> segments = NodePartitions.segmentsNames(segmentsPartitions);

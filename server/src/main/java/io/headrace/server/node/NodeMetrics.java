@@ -18,14 +18,14 @@ import io.headrace.verticles.wire.WireCounters;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Connects the parts of a server with its metrics. */
+/** Registers the metrics of a server's components. */
 final class NodeMetrics {
     private static final double NANOS = 1e9;
     private static final double MILLIS = 1e3;
 
     private final Metrics metrics = new Metrics();
 
-    /** For {@code GET /metrics}. */
+    /** Returns the registry served at {@code GET /metrics}. */
     Metrics metrics() {
         return metrics;
     }
@@ -53,7 +53,7 @@ final class NodeMetrics {
         }
     }
 
-    /** @param numbers append statistics of each open log */
+    /** @param numbers supplies the append statistics of each open log */
     void logs(Supplier<List<LogNumbers>> numbers) {
         double[] bounds = LogNumbers.boundsInSeconds();
         metrics.add(to -> numbers.get().forEach(log -> {

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** The partitions of both kinds, and how each is opened: the same for a server alone as for a node of a cluster. */
+/** Opens and closes segments and streams partitions. Used by both standalone servers and cluster nodes. */
 public final class NodePartitions {
     private static final String SEGMENTS = "segments";
     private static final String STREAMS = "streams";
@@ -37,10 +37,10 @@ public final class NodePartitions {
     private final Partitions<StreamCommand, StreamReply> streams;
 
     /**
-     * Partitions of which none is open yet.
+     * Creates an instance without opening any partition.
      *
-     * @param segments all partitions that store segments
-     * @param streams all partitions that store scopes and streams
+     * @param segments the partitions that store segments
+     * @param streams the partitions that store scopes and streams
      */
     NodePartitions(
             Settings settings,
@@ -79,7 +79,7 @@ public final class NodePartitions {
         return streamsNames(streams.count());
     }
 
-    /** The names of all partitions of a cluster. */
+    /** Returns the names of all partitions in a cluster. */
     public static List<String> names(ClusterFacts facts) {
         return Stream.concat(
                         segmentsNames(facts.segmentsPartitions()).stream(),
@@ -95,7 +95,7 @@ public final class NodePartitions {
         return names;
     }
 
-    /** Begins to open a partition; commands may be submitted at once. */
+    /** Starts opening a partition. Commands may be submitted immediately. */
     void open(String name) {
         int number = number(name);
         if (isOfSegments(name)) {
@@ -106,20 +106,20 @@ public final class NodePartitions {
     }
 
     /**
-     * Prepares a partition for a hand-over while it still serves. Always succeeds, with false if the next owner could not
-     * open it.
+     * Prepares a partition for handover while it keeps serving. The future never fails; it yields false if the next
+     * owner would be unable to open the partition.
      */
     Future<Boolean> drain(String name, boolean mayStay) {
         return opener.drain(name, mayStay);
     }
 
-    /** Begins to close a partition; succeeds when it is no longer in this process. */
+    /** Closes a partition. The future completes when the partition has been unloaded. */
     Future<Void> close(String name) {
         displace(name);
         return opener.close(name).onComplete(done -> tier2.forget(name));
     }
 
-    /** Drops a partition as a crash would; succeeds when it is no longer in this process. */
+    /** Drops a partition as if the process had crashed. The future completes when the partition has been unloaded. */
     Future<Void> abandon(String name, String reason) {
         displace(name);
         return opener.abandon(name, reason).onComplete(done -> tier2.forget(name));
@@ -152,8 +152,8 @@ public final class NodePartitions {
     }
 
     /**
-     * Sends loads to the owners of streams. If a report is lost, the next one makes up for it. Each is sent in a turn of
-     * its own, since the partition that gets it may be on the same loop.
+     * Sends load reports to the owning streams partitions. A lost report is superseded by the next. Each is sent in a
+     * separate turn, because the receiver may share this event loop.
      */
     private LoadReports loadReports(Loop loop) {
         return (segment, load) -> ReportLoad.of(segment, load)
@@ -173,7 +173,7 @@ public final class NodePartitions {
                         .withLeaseMillis(
                                 settings.get(Settings.TRANSACTION_LEASE).toMillis())
                         .withHeapBytes(PartitionMemory.ofStreams(streams.count())),
-                // In turns of their own, also if the other partition is on the same loop.
+                // Submit in a separate turn, even if the target partition shares this event loop.
                 (command, replyTo) -> loop.execute(() -> segments.submit(command.segment(), command, replyTo)),
                 (command, replyTo) -> loop.execute(() -> streams.submit(command.scope(), command, replyTo)),
                 self);

@@ -23,8 +23,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers for other nodes of the cluster, so that a page of one node can show them all: {@code /health}, {@code
- * /metrics/history} and {@code /v1/doctor} with the parameter {@code node}. Whoever may ask this node may ask the others.
+ * Proxies {@code /health}, {@code /metrics/history} and {@code /v1/doctor} to the node given in the {@code node}
+ * parameter, so that one node's console can show the whole cluster. A caller authorized on this node may query all
+ * others.
  */
 final class NodeRelay {
     private static final List<String> PATHS = List.of("/health", "/metrics/history", "/v1/doctor");
@@ -50,10 +51,10 @@ final class NodeRelay {
     }
 
     /**
-     * Adds the routes. To be called before those that answer for this node.
+     * Registers the routes. Call before mounting the local handlers for the same paths.
      *
-     * @param me id of this node
-     * @param httpOf where a node answers over HTTP; null if it is not alive
+     * @param me this node's ID
+     * @param httpOf returns a node's HTTP address, or null if the node is not live
      */
     static void mount(
             Router router,
@@ -73,13 +74,13 @@ final class NodeRelay {
         }
         Endpoint there = httpOf.apply(node);
         if (there == null || there.port() == 0) {
-            HttpAnswers.problem(context.request(), 404, "there is no live node " + node + " that answers over HTTP");
+            HttpAnswers.problem(context.request(), 404, "node " + node + " is not running or has no HTTP listener");
             return;
         }
         ask(there, context)
                 .onSuccess(json -> HttpAnswers.json(context.request(), 200, json))
                 .onFailure(cause -> HttpAnswers.problem(
-                        context.request(), 503, "node " + node + " does not answer: " + cause.getMessage()));
+                        context.request(), 503, "request to node " + node + " failed: " + cause.getMessage()));
     }
 
     private Future<JsonObject> ask(Endpoint there, RoutingContext context) {
@@ -90,7 +91,7 @@ final class NodeRelay {
                 .setURI(context.request().uri())
                 .setTimeout(LIMIT_MILLIS);
         own.ifPresent(credentials -> options.putHeader("Authorization", credentials.authorization()));
-        // A node that is not ready answers with 503 and says why, which is what somebody wants to know.
+        // Ignore the status: a node that is not ready responds with 503, and the caller needs the reason in the body.
         return client.request(options)
                 .compose(HttpClientRequest::send)
                 .compose(HttpClientResponse::body)

@@ -15,21 +15,22 @@ import java.nio.file.Path;
 import java.util.Properties;
 
 /**
- * How many partitions there are, which is decided once. A server without others keeps it in its data directory, a cluster
- * in ZooKeeper.
+ * The partition counts, which are fixed at first startup. A standalone server stores them in its data directory, a
+ * cluster in ZooKeeper.
  *
- * @param segmentsPartitions partitions that store segments
- * @param streamsPartitions partitions that store scopes and streams
+ * @param segmentsPartitions the number of partitions that store segments
+ * @param streamsPartitions the number of partitions that store scopes and streams
  */
 public record PartitionCounts(int segmentsPartitions, int streamsPartitions) {
     public static final String NAME = "cluster.properties";
     private static final String FORMAT = "1";
 
     /**
-     * Reads the file, or writes it if the directory is new.
+     * Reads the file, or creates it if the directory is new.
      *
-     * @param directory in use by this process only
-     * @throws StartException if the file is damaged, is of a newer version, or says something else than what has been set explicitly
+     * @param directory a data directory locked by this process
+     * @throws StartException if the file is corrupt, was written by a newer version, or conflicts with an explicit
+     *     setting
      */
     public static PartitionCounts readOrCreate(Path directory, Settings settings) throws IOException {
         Path file = directory.resolve(NAME);
@@ -42,13 +43,13 @@ public record PartitionCounts(int segmentsPartitions, int streamsPartitions) {
             created.write(file);
             return created;
         } catch (IllegalArgumentException e) {
-            throw damaged(file, "format", properties); // a broken escape sequence
+            throw damaged(file, "format", properties); // malformed escape sequence
         }
         String format = properties.getProperty("format", "");
         if (!FORMAT.equals(format)) {
             if (format.matches("[1-9][0-9]*")) {
                 throw new StartException(file.getParent()
-                        + " was written by a newer version of Headrace: start that one;" + " nothing has been changed");
+                        + " was written by a newer version of Headrace: use that version; no data was modified");
             }
             throw damaged(file, "format", properties);
         }
@@ -65,16 +66,16 @@ public record PartitionCounts(int segmentsPartitions, int streamsPartitions) {
             throw damaged(file, setting.name(), properties);
         }
         if (!settings.isDefault(setting) && settings.get(setting) != recorded) {
-            throw new StartException(setting.name() + " is " + recorded + " in " + file.getParent()
-                    + " and cannot be changed to " + settings.get(setting)
-                    + ": leave the setting out, or use another data directory");
+            throw new StartException(
+                    setting.name() + " is " + recorded + " in " + file.getParent() + " and cannot be changed to "
+                            + settings.get(setting) + ": remove the setting, or use another data directory");
         }
         return recorded;
     }
 
     private static StartException damaged(Path file, String name, Properties properties) {
-        return new StartException(file + " is damaged (" + name + "=" + properties.getProperty(name)
-                + "): restore it from a backup; nothing has been changed");
+        return new StartException(file + " is corrupt (" + name + "=" + properties.getProperty(name)
+                + "): restore it from a backup; no data was modified");
     }
 
     private void write(Path file) throws IOException {

@@ -6,21 +6,24 @@ import io.headrace.engine.segments.SegmentMemory;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
 
-/** Divides the memory for caches among the partitions of a server. */
+/** Divides cache memory among a server's partitions. */
 final class PartitionMemory {
     private static final long MIB = 1L << 20;
 
-    /** The least that the kernel of a partition needs: two slabs of frames, and two reads ahead. */
+    /** The minimum per partition: two frame slabs and two read-aheads. */
     private static final long MIN_TAIL_BYTES = 8 * MIB;
 
     private static final long MIN_READ_BYTES = 2 * MIB;
 
-    /** Those of a single server: its journal syncs some of them while it writes the next, and large syncs cost less for each byte. */
+    /**
+     * Frames in flight on a standalone server. The journal writes frames while it syncs earlier ones, and larger syncs
+     * cost less per byte.
+     */
     private static final int JOURNAL_FRAMES_IN_FLIGHT = 16;
 
     private PartitionMemory() {}
 
-    /** Memory of all partitions for what was read from long-term storage: a sixth. */
+    /** Returns the size of the shared block cache for long-term storage reads: one sixth of the cache memory. */
     static long blocks(Settings settings) {
         return settings.get(Settings.CACHE_MIB) * MIB / 6;
     }
@@ -30,12 +33,12 @@ final class PartitionMemory {
     }
 
     /**
-     * The bounds of each partition: two thirds of its share for the newest data, a sixth for data read back from the log.
-     * Of the memory for the newest data each partition has a little to itself; the rest is shared by those that are written
-     * to.
+     * Returns the limits for each partition: two thirds of its share for the tail cache and one sixth for log reads.
+     * Each partition reserves a small part of the tail cache; the rest is shared among the partitions that receive
+     * writes.
      *
      * @param soleOwner see {@link PartitionOptions#soleOwner}
-     * @throws StartException if there is too little memory for so many partitions
+     * @throws StartException if the cache is too small for the number of partitions
      */
     static PartitionOptions options(Settings settings, PartitionCounts counts, boolean soleOwner) {
         int partitions = counts.segmentsPartitions() + counts.streamsPartitions();
@@ -43,9 +46,9 @@ final class PartitionMemory {
         long tail = share / 3 * 2;
         long read = share / 6;
         if (tail < MIN_TAIL_BYTES || read < MIN_READ_BYTES) {
-            throw new StartException(Settings.CACHE_MIB.name() + " is " + settings.get(Settings.CACHE_MIB)
-                    + ", too little for the " + partitions + " partitions in " + settings.get(Settings.DATA)
-                    + ": it must be at least " + partitions * MIN_TAIL_BYTES / 2 * 3 / MIB);
+            throw new StartException(Settings.CACHE_MIB.name() + " must be at least "
+                    + partitions * MIN_TAIL_BYTES / 2 * 3 / MIB + " for the " + partitions + " partitions in "
+                    + settings.get(Settings.DATA) + ", got " + settings.get(Settings.CACHE_MIB));
         }
         PartitionOptions usual = PartitionOptions.DEFAULT;
         return new PartitionOptions(
@@ -60,17 +63,23 @@ final class PartitionMemory {
                 soleOwner);
     }
 
-    /** Heap of each partition at which its changed rows are written. While the disk is behind, they take four times that. */
+    /**
+     * Returns the per-partition heap threshold for flushing changed rows. They can take four times as much while the
+     * disk lags.
+     */
     private static long ofChangedRows(int partitions) {
         return Math.max(MIB, Runtime.getRuntime().maxMemory() / 8 / partitions);
     }
 
-    /** Heap of each partition for its segments. */
+    /** Returns the per-partition heap limits for segments. */
     static SegmentMemory ofSegments(int partitions) {
         return SegmentMemory.share(Runtime.getRuntime().maxMemory(), partitions);
     }
 
-    /** Heap of each partition for scopes and streams: half of the heap for all of them together. */
+    /**
+     * Returns the per-partition heap limit for scopes and streams. All streams partitions together get half of the
+     * heap.
+     */
     static long ofStreams(int partitions) {
         return Math.max(1, Runtime.getRuntime().maxMemory() / 2 / partitions);
     }

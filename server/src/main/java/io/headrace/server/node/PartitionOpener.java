@@ -25,12 +25,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens partitions of either kind, with the logs, checkpoints and options that all of them share. */
+/** Opens partitions of either kind with a shared log store, checkpoint store and options. */
 final class PartitionOpener {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionOpener.class);
     private static final int POLL_MILLIS = 10;
 
-    /** How often a start that takes long says what it waits for. */
+    /** Interval between progress messages during a slow startup. */
     private static final long TELL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final PartitionHost host;
@@ -46,42 +46,42 @@ final class PartitionOpener {
         this.options = options;
     }
 
-    /** Makes state machines. */
+    /** Creates state machines. */
     @FunctionalInterface
     interface Machines<C, R> {
         /**
-         * A fresh machine; called once for each attempt to open a partition.
+         * Creates a new state machine. Called once per attempt to open a partition.
          *
-         * @param loop of the partition
-         * @param self submits a command to the very partition that this machine is for, in a turn of its own and without
-         *     a reply; from any thread
+         * @param loop the partition's event loop
+         * @param self submits a command to this partition instance in a separate turn and discards the reply;
+         *     thread-safe
          */
         StateMachine<C, R> create(Loop loop, Consumer<C> self);
     }
 
     /**
-     * Begins to open a partition.
+     * Starts opening a partition.
      *
-     * @param bytesOf how much memory a waiting command holds, in bytes
+     * @param bytesOf returns the memory held by a queued command, in bytes
      */
     <C, R> HostedPartition<C, R> open(String name, Machines<C, R> machines, ToLongFunction<? super C> bytesOf) {
         return host.open(name, (same, loop, listener) -> create(name, loop, machines, listener), bytesOf);
     }
 
     /**
-     * Prepares a partition for a hand-over while it still serves. Always succeeds, with false if the next owner could not
-     * open it.
+     * Prepares a partition for handover while it keeps serving. The future never fails; it yields false if the next
+     * owner would be unable to open the partition.
      */
     Future<Boolean> drain(String name, boolean mayStay) {
         return host.drain(name, mayStay);
     }
 
-    /** Lets go of a partition; succeeds also if it is not open. */
+    /** Closes a partition. Succeeds even if the partition is not open. */
     Future<Void> close(String name) {
         return host.close(name);
     }
 
-    /** Drops a partition as a crash would; succeeds also if it is not open. */
+    /** Drops a partition as if the process had crashed. Succeeds even if the partition is not open. */
     Future<Void> abandon(String name, String reason) {
         return host.abandon(name, reason);
     }
@@ -102,10 +102,14 @@ final class PartitionOpener {
         return partition;
     }
 
-    /** Submits a machine's own commands to its partition, never to a later one of the same name. */
+    /**
+     * Submits a state machine's internal commands to its partition instance, never to a later instance with the same
+     * name.
+     */
     private static final class Self<C, R> implements Consumer<C>, ReplyTo<R> {
         private final Loop loop;
-        private @Nullable Partition<C, R> partition; // set before the partition is started; used on its loop only
+        // Set before the partition starts; accessed only on its event loop.
+        private @Nullable Partition<C, R> partition;
 
         Self(Loop loop) {
             this.loop = loop;
@@ -118,27 +122,27 @@ final class PartitionOpener {
 
         @Override
         public void reply(R reply) {
-            // nobody asked
+            // Internal commands have no caller to reply to.
         }
 
         @Override
         public void lost(String reason) {
-            // whoever recovers the partition finds the unfinished work in its state
+            // Recovery resumes unfinished work from the partition's state.
         }
     }
 
-    /** Waits until all of them serve. */
+    /** Waits until all partitions are serving. */
     void awaitServing(Duration limit) throws InterruptedException {
         long deadline = System.nanoTime() + limit.toNanos();
         long telling = System.nanoTime() + TELL_NANOS;
         for (List<String> missing = notServing(); !missing.isEmpty(); missing = notServing()) {
             if (System.nanoTime() > telling) {
-                LOG.info("waiting for {} to be recovered", String.join(", ", missing));
+                LOG.info("Waiting for {} to recover", String.join(", ", missing));
                 telling += TELL_NANOS;
             }
             if (System.nanoTime() > deadline) {
-                throw new StartException(String.join(", ", missing) + " could not be opened within " + limit.toSeconds()
-                        + " s: the log above says why; nothing has been deleted, and a start may be tried again");
+                throw new StartException("failed to open " + String.join(", ", missing) + " within " + limit.toSeconds()
+                        + " s: see the log for the cause; no data was deleted, and it is safe to restart");
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }

@@ -8,13 +8,13 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * The health of the server at the paths of Pravega's controller, for scripts and probes that were written for it. The
- * status is always 200, and the body says how the server is.
+ * Serves the health endpoints of Pravega's controller, for existing scripts and probes. The status code is always 200;
+ * the body carries the health status.
  */
 final class PravegaHealth {
     private PravegaHealth() {}
 
-    /** @param isReady whether everything serves; must not block */
+    /** @param isReady returns whether the server is ready; must not block */
     static void mount(Router router, BooleanSupplier isReady) {
         router.get("/ping").handler(context -> context.response().end());
         serve(router, "/v1/health", () -> new JsonObject()

@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who may use this server, and how its ports are encrypted. A single server makes what it needs at the first start, in the folder
- * {@code security} of its data directory. Changed files count within two seconds.
+ * Sets up access control and TLS for a server. On first startup, a standalone server generates the required files in
+ * the {@code security} subdirectory of its data directory. File changes take effect within two seconds.
  */
 final class ServerSecurity implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerSecurity.class);
@@ -42,10 +42,10 @@ final class ServerSecurity implements AutoCloseable {
     static final String ACCOUNTS = "accounts";
     static final String SIGNING_KEYS = "signing-keys";
 
-    /** How clients on the same machine call it. */
+    /** The host names and addresses used by local clients. */
     static final List<String> THIS_MACHINE = List.of("localhost", "127.0.0.1", "0:0:0:0:0:0:0:1");
 
-    /** Of a server that asks nobody who he is. */
+    /** The instance used when security is off. */
     static final ServerSecurity NONE = new ServerSecurity();
 
     private final @Nullable AccessControl control;
@@ -65,10 +65,10 @@ final class ServerSecurity implements AutoCloseable {
     }
 
     /**
-     * Reads everything.
+     * Loads all security files.
      *
-     * @param folder with what the settings do not name
-     * @param own certificate of the ports
+     * @param folder the default location of files that are not configured explicitly
+     * @param own the listeners' certificate
      */
     private ServerSecurity(Settings settings, Path folder, Certificates own) throws IOException {
         AuditLog log = new AuditLog(Exposure.of(settings).advertised());
@@ -92,14 +92,14 @@ final class ServerSecurity implements AutoCloseable {
             ready.put("user", ADMIN).put("passwordFile", password.toString());
         }
         this.watch = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new Thread(task, "security files");
+            Thread thread = new Thread(task, "security-reloader");
             thread.setDaemon(true);
             return thread;
         });
         var unused = watch.scheduleWithFixedDelay(() -> look(files), 1, 1, TimeUnit.SECONDS);
     }
 
-    /** @throws StartException if a file is missing or damaged, or only half of what is needed was given */
+    /** @throws StartException if a file is missing or corrupt, or the settings are incomplete */
     static ServerSecurity of(Settings settings, Exposure exposure, Path data) {
         if (settings.get(Settings.SECURITY) != Settings.Security.ON) {
             return NONE;
@@ -117,10 +117,11 @@ final class ServerSecurity implements AutoCloseable {
     }
 
     /**
-     * That of a node, which makes nothing: all nodes have the same accounts and keys, or they would not take each other's tokens.
+     * Loads the security files of a cluster node. Nothing is generated, because nodes must share accounts and keys to
+     * accept each other's tokens.
      *
-     * @param certificate of the node, if it has access control
-     * @throws StartException if a file is missing or damaged
+     * @param certificate the node's certificate; empty if security is off
+     * @throws StartException if a file is missing or corrupt
      */
     static ServerSecurity ofNode(Settings settings, Optional<ProcessCertificate> certificate) {
         if (certificate.isEmpty()) {
@@ -132,8 +133,9 @@ final class ServerSecurity implements AutoCloseable {
                 settings.get(Settings.ACCOUNTS).orElse(folder.resolve(ACCOUNTS)),
                 settings.get(Settings.SIGNING_KEYS).orElse(folder.resolve(SIGNING_KEYS)))) {
             if (!Files.exists(shared)) {
-                throw new StartException("there is no " + shared
-                        + ": copy it from where headrace cluster certificate has made it; all nodes need the same");
+                throw new StartException(
+                        shared + " does not exist: copy it from the directory created by headrace cluster certificate;"
+                                + " all nodes must use the same file");
             }
         }
         try {
@@ -149,10 +151,13 @@ final class ServerSecurity implements AutoCloseable {
     }
 
     private static StartException cannotBegin(IOException cause) {
-        return new StartException("access control cannot begin: " + cause.getMessage(), cause);
+        return new StartException("failed to initialize access control: " + cause.getMessage(), cause);
     }
 
-    /** Makes a file of accounts with an administrator, if there is none; his password goes into a folder. */
+    /**
+     * Creates the accounts file with an administrator, unless it exists, and writes the generated password to
+     * {@code folder}.
+     */
     static void createAdministrator(Path accounts, Path folder) throws IOException {
         if (Files.exists(accounts)) {
             return;
@@ -163,17 +168,17 @@ final class ServerSecurity implements AutoCloseable {
         AccountFile file = new AccountFile(accounts);
         file.addRandom(ADMIN, password);
         file.grant(ADMIN, "prn::*", Level.READ_UPDATE);
-        LOG.info("the administrator is {}; his password is in {}", ADMIN, passwordFile);
+        LOG.info("Created administrator account {}; the password is in {}", ADMIN, passwordFile);
     }
 
     private static Certificates given(Settings settings) throws IOException {
         Path certificate = settings.get(Settings.TLS_CERTIFICATE).orElseThrow();
         Path key = settings.get(Settings.TLS_KEY)
-                .orElseThrow(() -> new IOException("--tls-certificate needs its private key: set --tls-key, too"));
+                .orElseThrow(() -> new IOException("--tls-certificate requires a private key: set --tls-key"));
         return new Certificates(settings.get(Settings.TLS_TRUST).orElse(certificate), certificate, key);
     }
 
-    /** Under which clients on this machine and elsewhere reach the ports. */
+    /** Returns the host names that local and remote clients use to reach the listeners. */
     private static Set<String> names(Exposure exposure) {
         Set<String> names = new LinkedHashSet<>(THIS_MACHINE);
         names.addAll(exposure.hosts());
@@ -187,9 +192,8 @@ final class ServerSecurity implements AutoCloseable {
         }
         if (settings.get(Settings.OIDC_KEYS).isEmpty()
                 || settings.get(Settings.OIDC_RULES).isEmpty()) {
-            throw new IOException(
-                    "--oidc-issuer needs --oidc-keys, where its public keys are, and --oidc-rules, which say what"
-                            + " its tokens grant");
+            throw new IOException("--oidc-issuer requires --oidc-keys (the location of its public keys) and"
+                    + " --oidc-rules (the permissions that its tokens grant)");
         }
         return Optional.of(new AccessOptions.Provider(
                 issuer.get(),
@@ -207,17 +211,18 @@ final class ServerSecurity implements AutoCloseable {
                 renew(files);
             }
         } catch (RuntimeException e) {
-            LOG.error("files of access control could not be read again", e);
+            LOG.error("Failed to reload the access control files", e);
         }
     }
 
     private void renew(TlsFiles files) {
         try {
             tls.renew(files.material())
-                    .onSuccess(done -> LOG.info("new connections get the certificate in {}", files.certificate()))
-                    .onFailure(cause -> LOG.error("the new certificate could not be used", cause));
+                    .onSuccess(done ->
+                            LOG.info("Reloaded certificate {}; it applies to new connections", files.certificate()))
+                    .onFailure(cause -> LOG.error("Failed to apply the new certificate", cause));
         } catch (IOException e) {
-            LOG.error("{}: the former certificate stays in use, because {}", files.certificate(), e.getMessage());
+            LOG.error("Failed to reload {}; keeping the previous certificate: {}", files.certificate(), e.getMessage());
         }
     }
 
@@ -225,7 +230,7 @@ final class ServerSecurity implements AutoCloseable {
         return control == null ? Access.OPEN : control;
     }
 
-    /** What this server's ports note; empty if they ask nobody who he is. */
+    /** Returns the audit log, or empty if security is off. */
     Optional<AuditLog> audit() {
         return audit;
     }
@@ -234,18 +239,18 @@ final class ServerSecurity implements AutoCloseable {
         return tls;
     }
 
-    /** For the client inside this server, which may do everything. */
+    /** Returns the credentials of the internal client, which has all permissions. */
     Optional<Credentials> own() {
         AccessControl present = control;
         return present == null ? Optional.empty() : Optional.of(present::nodeCredentials);
     }
 
-    /** Certificates by which clients know the server. */
+    /** Returns the CA file that clients use to verify the server. */
     Optional<Path> authority() {
         return authority;
     }
 
-    /** What the {@code READY} line has beside addresses. */
+    /** Returns the security-related fields of the {@code READY} line. */
     JsonObject ready() {
         return ready;
     }

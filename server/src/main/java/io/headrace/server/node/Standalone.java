@@ -46,32 +46,32 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A whole server in one process, with its storage. {@link #compose} puts everything together. */
+/** A single-process server, including its storage. {@link #compose} wires the components. */
 public final class Standalone {
     private static final Logger LOG = LoggerFactory.getLogger(Standalone.class);
 
     private static final Duration LOOPS_LIMIT = Duration.ofSeconds(60);
 
-    /** Recovery takes a moment, but on a disk that is busy with other things each of its syncs takes seconds. */
+    /** Recovery is normally fast, but on a busy disk each sync can take seconds. */
     private static final Duration RECOVERY_LIMIT = Duration.ofMinutes(5);
 
     private static final Duration END_LIMIT = Duration.ofSeconds(4);
 
-    /** How often it is decided whether writers must wait. */
+    /** Interval for checking whether writers must be paused. */
     private static final int HOLD_MILLIS = 50;
 
     private Standalone() {}
 
     /**
-     * Starts a server; returns when it serves.
+     * Starts a server and blocks until it is ready.
      *
-     * @throws StartException if it cannot; nothing is left running
+     * @throws StartException if startup fails; components that were already started are stopped
      */
     public static Server<Addresses> start(Settings settings) {
         return start(settings, OpenPorts.of(settings, Faces.PORTS));
     }
 
-    /** As {@link #start(Settings)}, with {@link Faces#PORTS} that have been opened. */
+    /** Like {@link #start(Settings)}, with {@link Faces#PORTS} already bound. */
     public static Server<Addresses> start(Settings settings, OpenPorts ports) {
         return Server.start(started -> compose(settings, started.add("ports", ports, OpenPorts::close), started));
     }
@@ -103,12 +103,13 @@ public final class Standalone {
                 .mapToLong(TierStatus::logBytes)
                 .sum());
         DiskSpace disk = journal.disk();
-        Vertx vertx = started.add("event loops", vertx(ports), v -> Await.result("ending", v.close(), END_LIMIT));
+        Vertx vertx = started.add("event loops", vertx(ports), v -> Await.result("shutdown", v.close(), END_LIMIT));
         preload.await();
         RocksCheckpointStore checkpoints = started.add(
                 "rows", new RocksCheckpointStore(rows, chunks, RocksOptions.DEFAULT), RocksCheckpointStore::close);
 
-        PartitionHost host = started.add("partitions", host(vertx), h -> Await.result("ending", h.close(), END_LIMIT));
+        PartitionHost host =
+                started.add("partitions", host(vertx), h -> Await.result("shutdown", h.close(), END_LIMIT));
         Partitions<SegmentCommand, SegmentReply> segments =
                 Partitions.ofSegments(Partitions.evenTable(counts.segmentsPartitions()));
         Partitions<StreamCommand, StreamReply> streams =
@@ -119,7 +120,7 @@ public final class Standalone {
         partitions.segmentsNames().forEach(partitions::open);
         partitions.streamsNames().forEach(partitions::open);
 
-        // The rest is set up while partitions recover.
+        // Set up the remaining components while the partitions recover.
         ServerSecurity security = started.add(
                 "access control", ServerSecurity.of(settings, exposure, data.path()), ServerSecurity::close);
         Faces faces = new Faces(settings, exposure, started, ports, security);
@@ -165,7 +166,7 @@ public final class Standalone {
         tier2.awaitKnown();
         ports.letIn();
         health.opened();
-        LOG.info("serving; all data is in {}", data.path());
+        LOG.info("Server started with data directory {}", data.path());
         Addresses addresses = new Addresses(
                 (security.tls().isOn() ? "tls://" : "") + own.controller(controllerPort),
                 store.toString(),
@@ -175,7 +176,7 @@ public final class Standalone {
         return addresses;
     }
 
-    /** Loads what is needed later, while this thread sets up Netty and Vert.x. */
+    /** Preloads RocksDB and the controller classes while this thread initializes Netty and Vert.x. */
     private static Preload preload(Path rows) {
         return Preload.begin(() -> {
             RocksCheckpointStore.loadLibrary(rows);
@@ -187,11 +188,11 @@ public final class Standalone {
         if (isShort) {
             node.holdAppends(true);
             LOG.warn(
-                    "the disk has only {} MiB left: writers wait until {} MiB are free",
+                    "Only {} MiB of disk space left; pausing writers until {} MiB are free",
                     disk.freeBytes() >> 20,
                     disk.enoughBytes() >> 20);
         } else {
-            LOG.info("the disk has {} MiB left: writers go on", disk.freeBytes() >> 20);
+            LOG.info("Resuming writers; {} MiB of disk space are free", disk.freeBytes() >> 20);
         }
     }
 

@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The clock of a partition. Timeouts and retries depend on it, so it never stands still: when the time of day is set back,
- * this clock goes on from where it was, at half the pace, until the two meet. For one thread.
+ * A partition clock that always advances, because timeouts and retries depend on it. If the wall clock is set back,
+ * this clock runs at half speed until the wall clock catches up. Not thread-safe.
  */
 final class SteadyClock implements Clock {
     private final LongSupplier timeOfDay;
@@ -21,7 +21,7 @@ final class SteadyClock implements Clock {
 
     /**
      * @param timeOfDay milliseconds since the Unix epoch
-     * @param nanoTime nanoseconds since any moment; never set back
+     * @param nanoTime monotonic nanoseconds since an arbitrary origin
      */
     SteadyClock(LongSupplier timeOfDay, LongSupplier nanoTime) {
         this.timeOfDay = timeOfDay;

@@ -11,17 +11,17 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.List;
 
-/** The files with which the ports encrypt. They may change while the server runs. */
+/** The listeners' TLS files, which may change at run time. */
 final class TlsFiles {
     private final WatchedFile<byte[]> certificate;
     private final WatchedFile<byte[]> key;
     private final WatchedFile<List<X509Certificate>> users;
 
     /**
-     * Reads them for the first time.
+     * Loads the files.
      *
-     * @param users PEM file with the authorities that sign certificates of users; need not exist
-     * @throws IOException if one cannot be read, or is damaged; the message names it
+     * @param users the PEM file with the CAs for client certificates; need not exist
+     * @throws IOException if a file is unreadable or corrupt; the message includes its path
      */
     TlsFiles(Certificates own, Path users) throws IOException {
         this.certificate = new WatchedFile<>(own.certificate(), bytes -> bytes);
@@ -33,13 +33,13 @@ final class TlsFiles {
         return certificate.path();
     }
 
-    /** @throws IOException if certificate and key do not belong together */
+    /** @throws IOException if the key does not match the certificate */
     Tls.Material material() throws IOException {
         Pem.check(certificate.content(), key.content());
         return new Tls.Material(Buffer.buffer(certificate.content()), Buffer.buffer(key.content()), users.content());
     }
 
-    /** Whether something has changed since the last look. */
+    /** Reloads modified files and returns whether any has changed since the last call. */
     boolean look() {
         boolean isNewCertificate = certificate.look();
         boolean isNewKey = key.look();

@@ -12,7 +12,10 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
 
-/** Answers {@code PUT /v1/nodes/NODE}, which changes the weight of a node until it is restarted, as {@code headrace cluster weigh}. */
+/**
+ * Serves {@code PUT /v1/nodes/NODE}, which changes a node's weight until its next restart, like
+ * {@code headrace cluster weigh}.
+ */
 final class WeightRoute {
     private static final int MILLIS = 5_000;
     private static final int MOST = 100;
@@ -26,7 +29,7 @@ final class WeightRoute {
         this.zooKeeper = zooKeeper;
     }
 
-    /** Adds the route. To be called after those of the gateway, which read bodies. */
+    /** Registers the route. Call after mounting the gateway routes, which read request bodies. */
     static void mount(Router router, Vertx vertx, String zooKeeper) {
         router.put("/v1/nodes/:node").handler(new WeightRoute(vertx, zooKeeper)::answer);
     }
@@ -37,7 +40,7 @@ final class WeightRoute {
                 (int) Body.parse(context.body().asString()).only(Set.of(WEIGHT)).number(WEIGHT, 0, MOST);
         Future<Boolean> done = vertx.executeBlocking(() -> {
             if (!weigh(node, weight)) {
-                throw new ProblemException(404, "there is no node " + node + " at present");
+                throw new ProblemException(404, "node " + node + " is not running");
             }
             return true;
         });

@@ -1,23 +1,24 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * A server, put together: {@code Standalone} is a single server, {@code ClusterNode} one of many. Both are made of
- * {@code NodePartitions}, {@code ServerSecurity}, {@code Faces} and what {@code storage} and {@code ports} have.
+ * Server wiring: {@code Standalone} runs a standalone server and {@code ClusterNode} a cluster member. Both are built
+ * from {@code NodePartitions}, {@code ServerSecurity}, {@code Faces} and the {@code storage} and {@code ports}
+ * packages.
  *
- * <p><b>A start.</b> A single server has its storage in the process and owns all partitions. A cluster node finds bookies
- * and other nodes through ZooKeeper, and owns the partitions that placement gives it. When all partitions serve, the
- * ports let clients in, and the server says {@code READY}. {@code ClusterWatch} tries the event buses of the other nodes
- * every few seconds.
+ * <p><b>Startup.</b> A standalone server runs its storage in-process and owns all partitions. A cluster node discovers
+ * bookies and other nodes through ZooKeeper, and owns the partitions that placement assigns to it. Once all partitions
+ * are serving, the listeners accept clients and the server prints {@code READY}. {@code ClusterWatch} probes the event
+ * buses of the other nodes every few seconds.
  *
- * <p>Starting and ending run on threads that may block. The HTTP port ({@code HealthServer}) runs on event loops and must
- * not; it answers before the other ports do, because it reports whether everything serves.
+ * <p>Startup and shutdown run on threads that may block. The HTTP listener ({@code HealthServer}) runs on event loops
+ * and must not block. It responds before the other listeners do, because it reports readiness.
  *
- * <p><b>Clocks</b> need not agree for safety: ZooKeeper's sessions and fencing decide ownership, and positions in logs
- * decide order. But some times are compared with those of a former owner, and are off by the difference of the two
- * clocks: the life of a transaction (leases begin anew with each owner), how long its outcome is remembered, retention by
- * time, and when a silent writer no longer holds up watermarks. S3 refuses requests if the clock is a quarter of an hour
- * off. Each cluster node compares its clock with ZooKeeper's, and reports a difference of more than five seconds. When a
- * clock is set back, time goes on for partitions from where it was, at half the pace, until the clock has caught up
+ * <p><b>Clocks.</b> Safety does not depend on synchronized clocks: ZooKeeper sessions and fencing determine ownership,
+ * and log positions determine order. However, some timestamps are compared with those of a previous owner, so clock
+ * skew affects the transaction lifetime (leases restart with each owner), the retention of transaction outcomes,
+ * time-based retention, and the timeout after which an idle writer stops holding back watermarks. S3 rejects requests
+ * at a skew of 15 minutes. Each cluster node compares its clock with ZooKeeper's and reports a skew of more than five
+ * seconds. If the wall clock is set back, partition time advances at half speed until the wall clock catches up
  * ({@code SteadyClock}).
  */
 @NullMarked

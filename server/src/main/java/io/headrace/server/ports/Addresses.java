@@ -4,19 +4,19 @@ package io.headrace.server.ports;
 import io.vertx.core.json.JsonObject;
 
 /**
- * Where clients find a running server.
+ * The client-facing addresses of a running server.
  *
- * @param controller {@code host:port}; with {@code tls://} in front where clients have to encrypt
+ * @param controller {@code host:port}, prefixed with {@code tls://} if TLS is required
  * @param store {@code host:port}
  * @param http {@code host:port}
- * @param more that they need to log in
+ * @param more additional fields that clients need to authenticate
  */
 public record Addresses(String controller, String store, String http, JsonObject more) {
     public Addresses(String controller, String store, String http) {
         this(controller, store, http, new JsonObject());
     }
 
-    /** What the {@code READY} line says. */
+    /** Returns the JSON payload of the {@code READY} line. */
     public String toJson() {
         return new JsonObject()
                 .put("controller", controller)

@@ -16,11 +16,11 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Where the server listens and which addresses it advertises.
+ * The bind address and advertised addresses of a server.
  *
- * @param bind address that the ports are bound to
- * @param advertised host that others are sent to
- * @param own advertised addresses of single listeners, by their settings
+ * @param bind the address that the listeners bind to
+ * @param advertised the default advertised host
+ * @param own per-listener advertised addresses, keyed by setting
  */
 public record Exposure(String bind, String advertised, Map<Setting<Optional<Endpoint>>, Endpoint> own) {
     private static final List<Setting<Optional<Endpoint>>> LISTENERS = List.of(
@@ -34,20 +34,21 @@ public record Exposure(String bind, String advertised, Map<Setting<Optional<Endp
     }
 
     /**
-     * Works it out from the settings.
+     * Resolves the addresses from the settings.
      *
-     * @throws StartException if the settings expose the server without {@code security=on} or {@code open}, or give clients no address
+     * @throws StartException if the settings expose the server without {@code security=on} or {@code open}, or provide
+     *     no address that clients can connect to
      */
     public static Exposure of(Settings settings) {
         InetAddress host = settings.get(Settings.HOST);
         if (!host.isLoopbackAddress() && settings.get(Settings.SECURITY) == Settings.Security.LOOPBACK) {
             throw new StartException("host " + host.getHostAddress()
-                    + " can be reached from other machines: set --security on, so that clients have to say who they are, or"
-                    + " --security open if everybody there may read and write all data; else leave --host out");
+                    + " is reachable from other machines: set --security on to require authentication, set"
+                    + " --security open to allow unauthenticated access to all data, or remove --host");
         }
         if (host.isAnyLocalAddress() && settings.get(Settings.ADVERTISED_HOST).isEmpty()) {
             throw new StartException("host " + host.getHostAddress()
-                    + " is not an address that clients can connect to: set --advertised-host to one that is");
+                    + " is a wildcard address: set --advertised-host to an address that clients can connect to");
         }
         String bind = host.getHostAddress();
         Map<Setting<Optional<Endpoint>>, Endpoint> own = new HashMap<>();
@@ -55,25 +56,25 @@ public record Exposure(String bind, String advertised, Map<Setting<Optional<Endp
         return new Exposure(bind, settings.get(Settings.ADVERTISED_HOST).orElse(bind), own);
     }
 
-    /** What to do when a port cannot be opened. */
+    /** Returns the remedy for a bind failure. */
     public static String advice(IOException cause, Setting<Integer> port) {
         return String.valueOf(cause.getMessage()).contains("Cannot assign requested address")
-                ? "name an address of this machine with --" + Settings.HOST.name()
-                : "stop the program that has it, or choose another with --" + port.name();
+                ? "specify a local address with --" + Settings.HOST.name()
+                : "stop the process that is using the port, or choose another with --" + port.name();
     }
 
     /**
-     * Where others reach a listener.
+     * Returns a listener's advertised address.
      *
-     * @param listener the setting that may have an address for it
-     * @param port that it listens on
+     * @param listener the setting that may override the address
+     * @param port the bound port
      */
     public Endpoint of(Setting<Optional<Endpoint>> listener, int port) {
         Endpoint endpoint = own.get(listener);
         return endpoint == null ? new Endpoint(advertised, port) : endpoint;
     }
 
-    /** Under which names and addresses others reach the ports. */
+    /** Returns all advertised host names and addresses. */
     public Set<String> hosts() {
         Set<String> hosts = new TreeSet<>(Set.of(advertised));
         own.values().forEach(endpoint -> hosts.add(endpoint.host()));
@@ -81,8 +82,8 @@ public record Exposure(String bind, String advertised, Map<Setting<Optional<Endp
     }
 
     /**
-     * Where this process itself connects to its controller. If that encrypts, it is the advertised address, because the certificate
-     * has to have that name and no other.
+     * Returns the URI that this process uses to connect to its own controller. With TLS this is the advertised address,
+     * the only name that the certificate must contain.
      */
     public URI self(int port, boolean isEncrypted) {
         if (isEncrypted) {

@@ -11,11 +11,11 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Checks the Host header, against DNS rebinding: a web page can let its own host name resolve to this machine, and the
- * browser then takes this server for the page's own and lets the page do everything.
+ * Validates the Host header to prevent DNS rebinding. A web page can make its host name resolve to this machine, after
+ * which the browser treats this server as same-origin and grants the page full access.
  */
 public final class HostNames {
-    /** IP addresses, which no host name can imitate. */
+    /** Matches IP literals, which cannot be rebound. */
     private static final Pattern ADDRESS = Pattern.compile("[0-9.]+|\\[[0-9a-f:.]+]");
 
     private final Set<String> known = new HashSet<>(Set.of("localhost"));
@@ -27,8 +27,8 @@ public final class HostNames {
     }
 
     /**
-     * Refuses unknown host names on all routes that are added later. If other machines may connect, only {@code /debug} is
-     * checked, which is for this machine.
+     * Rejects unknown host names on all routes registered later. If the server accepts remote connections, only the
+     * local-only {@code /debug} routes are checked.
      */
     public static void mount(Router router, Settings settings, Exposure exposure) {
         boolean isForThisMachine = settings.get(Settings.HOST).isLoopbackAddress();
@@ -43,8 +43,8 @@ public final class HostNames {
             HttpAnswers.problem(
                     context.request(),
                     421,
-                    "this server does not know the name " + host(asked)
-                            + ": use its IP address, or set advertised-http to this name and its port");
+                    "unknown host name " + host(asked)
+                            + ": use the server's IP address, or set advertised-http to this name and port");
         }
     }
 

@@ -12,19 +12,19 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Accepts the connections of a gRPC port until there is a server behind it, and sends each what such a server sends first:
- * its settings (RFC 9113, section 3.4). Once a client has them its calls wait for their answers. Without them they fail,
- * and the published client, once it has failed for a second, tries again only after ten. The server sends settings of its
- * own later, which HTTP/2 allows at any time.
+ * Accepts connections on a gRPC port until the server starts, and sends each the server preface, a SETTINGS frame (RFC
+ * 9113, section 3.4). With the preface, client calls wait for a response. Without it they fail, and after one second of
+ * failures the Pravega client backs off for ten seconds. The server later sends its own settings, which HTTP/2 allows
+ * at any time.
  */
 final class Http2Preface {
     /**
-     * A SETTINGS frame: length 6, type 4, no flags, stream 0, and MAX_CONCURRENT_STREAMS (3) = 100. That is the server's
-     * own limit: a client with more open calls when the server takes over would lose its connection.
+     * A SETTINGS frame: length 6, type 4, no flags, stream 0, and MAX_CONCURRENT_STREAMS (3) = 100. This matches the
+     * server's limit; a client with more open calls would be disconnected when the server takes over.
      */
     private static final byte[] SETTINGS = {0, 0, 6, 4, 0, 0, 0, 0, 0, 0, 3, 0, 0, 0, 100};
 
-    /** Most connections that are accepted. Others wait in the listen backlog, as at other ports. */
+    /** Maximum number of accepted connections. Further ones wait in the listen backlog, as on the other ports. */
     private static final int ROOM = 1024;
 
     private final ServerSocketChannel port;
@@ -32,7 +32,7 @@ final class Http2Preface {
     private final CompletableFuture<List<SocketChannel>> accepted;
     private volatile boolean isOpen = true;
 
-    /** Accepts connections from now on, on a thread of its own. */
+    /** Starts accepting connections on a dedicated thread. */
     Http2Preface(ServerSocketChannel port) throws IOException {
         this.port = port;
         port.configureBlocking(false);
@@ -41,8 +41,8 @@ final class Http2Preface {
     }
 
     /**
-     * Stops accepting. Returns the accepted connections, which wait for a server. They now belong to the caller, and so
-     * does the port.
+     * Stops accepting and returns the pending connections. Ownership of the connections and the server socket passes to
+     * the caller.
      */
     List<SocketChannel> close() {
         isOpen = false;
@@ -73,7 +73,7 @@ final class Http2Preface {
         try {
             client.write(ByteBuffer.wrap(SETTINGS));
         } catch (IOException e) {
-            // The client has gone, which the server will notice, too.
+            // The client has disconnected; the server will detect that later.
         }
     }
 }

@@ -26,28 +26,28 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Listens on the ports of a server before there is a server behind them, so that clients wait in the backlog until it
- * answers. Otherwise clients of a restarted server would be refused and retry with growing backoff, and most would be back
- * long after the server is. Not for a node of a cluster: its clients had better ask other nodes.
+ * Binds a server's ports early, so that clients wait in the listen backlog until the server is ready. Otherwise,
+ * clients of a restarting server would fail to connect and back off, and most would reconnect long after the restart.
+ * Cluster nodes do not keep ports bound this way, because their clients should try other nodes.
  *
- * <p>Servers of {@link #vertx} take over the sockets that listen. To be used by one thread.
+ * <p>Servers created on {@link #vertx} adopt the listening sockets. Not thread-safe.
  */
 public final class OpenPorts implements AutoCloseable {
-    /** Length of a port's backlog; the system may allow less. */
+    /** The listen backlog size; the operating system may cap it. */
     private static final int WAITING = 1024;
 
-    /** The selectors that Java uses on Linux anyway. */
+    /** The JDK's default selector provider on Linux. */
     private static final String SELECTORS_OF_LINUX = "sun.nio.ch.EPollSelectorProvider";
 
     private final Map<Integer, OpenPort> byNumber = new HashMap<>();
 
-    /** What the next server that Vert.x opens takes over. */
+    /** The channel that the next Vert.x server adopts. */
     private final AtomicReference<@Nullable TakenOver> next = new AtomicReference<>();
 
     private final Map<Integer, TakenOver> taken = new HashMap<>();
 
     static {
-        // Otherwise Java would search two hundred jars for another provider, which takes 0.1 s.
+        // Avoids a provider lookup across 200 JARs, which takes 0.1 s.
         String provider = SelectorProvider.class.getName();
         if (System.getProperty(provider) == null && isThere(SELECTORS_OF_LINUX)) {
             System.setProperty(provider, SELECTORS_OF_LINUX);
@@ -70,21 +70,22 @@ public final class OpenPorts implements AutoCloseable {
     }
 
     /**
-     * Opens some ports. Leaves out port 0, which stands for any free one: no client can be waiting there.
+     * Binds the given ports. Skips port 0, because no client can be waiting for an ephemeral port.
      *
-     * @throws StartException if one is in use, or may not be opened
+     * @throws StartException if a port is in use or cannot be bound
      */
     public static OpenPorts of(Settings settings, List<Setting<Integer>> ports) {
         String host = Exposure.of(settings).bind();
         OpenPorts opened = new OpenPorts();
-        // Clients that encrypt speak first, and wait for the answer.
+        // TLS clients send first and then wait for the server, so they need no preface.
         boolean isEncrypted = settings.get(Settings.SECURITY) == Settings.Security.ON;
         for (Setting<Integer> setting : ports) {
             int port = settings.get(setting);
             if (opened.byNumber.containsKey(port)) {
                 opened.close();
                 throw new StartException("--" + setting.name() + " is " + port
-                        + ", which another port of this server is too: give each a number of its own");
+                        + ", which another listener of this server also uses: assign a different port to each"
+                        + " listener");
             }
             try {
                 if (port != 0) {
@@ -99,15 +100,15 @@ public final class OpenPorts implements AutoCloseable {
         return opened;
     }
 
-    /** Says why a port cannot be opened, and what to do about it. */
+    /** Creates the exception for a bind failure, including the remedy. */
     public static StartException inUse(String host, Setting<Integer> setting, int port, BindException cause) {
         return new StartException(
-                "cannot listen on port " + port + " of " + host + " (" + cause.getMessage() + "): "
+                "cannot listen on port " + port + " at " + host + " (" + cause.getMessage() + "): "
                         + Exposure.advice(cause, setting),
                 cause);
     }
 
-    /** Event loops whose servers can take ports over. */
+    /** Creates a Vert.x instance whose servers can adopt the bound ports. */
     public Vertx vertx(VertxOptions options) {
         return Vertx.builder()
                 .with(options)
@@ -120,7 +121,7 @@ public final class OpenPorts implements AutoCloseable {
         return taking == null ? NioServerSocketChannel::new : () -> taking;
     }
 
-    /** Has the next server that is opened take a port over, if it is open. */
+    /** Makes the next Vert.x server adopt this port, if it is bound. */
     public void handOver(int port) {
         OpenPort listening = byNumber.remove(port);
         TakenOver taking = listening == null ? null : new TakenOver(listening);
@@ -130,7 +131,7 @@ public final class OpenPorts implements AutoCloseable {
         }
     }
 
-    /** Lets clients in to the servers that have taken a port over, if any have. */
+    /** Starts accepting connections on this port, if a server has adopted it. */
     public void letIn(int port) {
         TakenOver listening = taken.remove(port);
         if (listening != null) {
@@ -138,7 +139,7 @@ public final class OpenPorts implements AutoCloseable {
         }
     }
 
-    /** Lets clients in to all servers that have taken a port over. */
+    /** Starts accepting connections on all adopted ports. */
     public void letIn() {
         List.copyOf(taken.keySet()).forEach(this::letIn);
     }
@@ -150,9 +151,9 @@ public final class OpenPorts implements AutoCloseable {
     }
 
     /**
-     * A port that is open.
+     * A bound port.
      *
-     * @param preface accepts clients of gRPC; null at other ports, whose clients wait in the backlog
+     * @param preface accepts gRPC clients; null for other ports, whose clients wait in the backlog
      */
     private record OpenPort(
             ServerSocketChannel socket, @Nullable Http2Preface preface) {
@@ -168,7 +169,7 @@ public final class OpenPorts implements AutoCloseable {
             }
         }
 
-        /** Stops accepting. The connections that were accepted now belong to the caller. */
+        /** Stops accepting and transfers ownership of the accepted connections to the caller. */
         List<SocketChannel> accepted() {
             return preface == null ? List.of() : preface.close();
         }
@@ -186,7 +187,8 @@ public final class OpenPorts implements AutoCloseable {
     }
 
     /**
-     * A server channel whose socket listens already. To Netty it is not active, and accepts nothing, until {@link #letIn}.
+     * A server channel over an already bound socket. It appears inactive to Netty and accepts no connections until
+     * {@link #letIn} is called.
      */
     private static final class TakenOver extends NioServerSocketChannel {
         private final OpenPort listening;

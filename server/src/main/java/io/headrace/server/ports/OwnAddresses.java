@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The addresses that a server advertises. Once it serves, it tries to connect to each of them itself. A failure is only
- * logged: some networks do not let a machine connect to its own external address.
+ * Collects a server's advertised addresses and probes them after startup. A failure is only logged, because some
+ * networks do not let a machine connect to its own external address.
  */
 public final class OwnAddresses {
     private static final Logger LOG = LoggerFactory.getLogger(OwnAddresses.class);
@@ -38,14 +38,17 @@ public final class OwnAddresses {
     }
 
     public Endpoint http(int port) {
-        return add("HTTP port", Settings.ADVERTISED_HTTP, port);
+        return add("HTTP listener", Settings.ADVERTISED_HTTP, port);
     }
 
     public Endpoint bus(int port) {
         return add("event bus", Settings.ADVERTISED_BUS, port);
     }
 
-    /** The advertised address of a listener. Port 0, unless an address is set, means that there is no such listener. */
+    /**
+     * Records and returns a listener's advertised address. Port 0 means that the listener is disabled, unless an
+     * address is configured.
+     */
     private Endpoint add(String listener, Setting<Optional<Endpoint>> setting, int port) {
         Endpoint endpoint = exposure.of(setting, port);
         if (endpoint.port() != 0) {
@@ -54,14 +57,14 @@ public final class OwnAddresses {
         return endpoint;
     }
 
-    /** Begins to try all addresses, and logs each that cannot be reached. */
+    /** Probes all addresses asynchronously and logs the unreachable ones. */
     public void check(Vertx vertx) {
         Reach reach = new Reach(vertx, LIMIT_MILLIS);
         for (Own own : all) {
             reach.attempt(own.endpoint)
                     .onSuccess(failure -> failure.ifPresent(reason -> LOG.warn(
-                            "others are told that the {} is at {}, which this server itself cannot connect to ({}): if they cannot"
-                                    + " either, correct --{} or --{}",
+                            "The {} is advertised at {}, which this server cannot reach ({}). If"
+                                    + " clients or other nodes cannot reach it either, check --{} and --{}",
                             own.listener,
                             own.endpoint,
                             reason,

@@ -11,12 +11,12 @@ import io.vertx.core.transport.Transport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The default transport of Vert.x, except that the caller provides the channels of servers. */
+/** The default Vert.x transport with caller-supplied server channels. */
 final class ServerSockets implements Transport, io.vertx.core.spi.transport.Transport {
     private final io.vertx.core.spi.transport.Transport usual = NIO.implementation();
     private final Supplier<ChannelFactory<? extends ServerChannel>> servers;
 
-    /** @param servers asked for each server that Vert.x opens, on its thread */
+    /** @param servers called for each server that Vert.x opens, on that server's thread */
     ServerSockets(Supplier<ChannelFactory<? extends ServerChannel>> servers) {
         this.servers = servers;
     }
@@ -52,7 +52,7 @@ final class ServerSockets implements Transport, io.vertx.core.spi.transport.Tran
     }
 
     @Override
-    @SuppressWarnings("deprecation") // The interface has it.
+    @SuppressWarnings("deprecation") // Required by the interface.
     public DatagramChannel datagramChannel(InternetProtocolFamily family) {
         return usual.datagramChannel(family);
     }

@@ -1,16 +1,16 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The addresses of a server: what it listens on ({@code Exposure} refuses what would be open to strangers), and what it
- * advertises ({@code OwnAddresses} tries those).
+ * Bind addresses and advertised addresses. {@code Exposure} rejects settings that would expose an unsecured server by
+ * accident, and {@code OwnAddresses} probes the advertised addresses.
  *
- * <p><b>A single server lets clients in before it can answer them</b> ({@code OpenPorts}). Its ports open a fifth of a
- * second after the start, and clients wait in the system's queue until a Vert.x server takes over the socket. If they
- * were refused, the published client would retry at ever longer intervals, up to ten seconds. Taking over a socket needs
- * a transport of our own. gRPC clients also need HTTP/2 settings, or their calls fail: {@code Http2Preface} sends these. A
- * cluster node refuses clients while it starts: other nodes can answer.
+ * <p><b>A standalone server binds its ports before it can serve requests</b> ({@code OpenPorts}). The ports open 0.2
+ * seconds after launch, and clients wait in the listen backlog until a Vert.x server adopts the socket. If connections
+ * were refused, the Pravega client would back off for up to ten seconds. Adopting a socket requires a custom transport.
+ * gRPC calls also fail without HTTP/2 settings, so {@code Http2Preface} sends them. A cluster node does not accept
+ * connections during startup, because other nodes can serve its clients.
  *
- * <p>{@code HostNames} runs on event loops and must not block; everything else runs on threads that may.
+ * <p>{@code HostNames} runs on event loops and must not block. All other code runs on threads that may block.
  */
 @NullMarked
 package io.headrace.server.ports;

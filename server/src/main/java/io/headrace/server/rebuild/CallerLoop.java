@@ -10,7 +10,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 
-/** An event loop that runs on the thread that created it, while that thread waits for a result. */
+/** An event loop that runs tasks on its creating thread while that thread waits for a result. */
 final class CallerLoop implements Loop {
     private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
     private final Thread thread = Thread.currentThread();

@@ -40,7 +40,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the preconditions of a rebuild, opens the storages that it needs, and runs it. */
+/** Checks the preconditions for a rebuild, opens the required storage, and runs the rebuild. */
 public final class ClusterRebuild {
     private static final int CONNECT_MILLIS = 30_000;
     private static final long WATCH_SECONDS = 2 * StorageClaim.PERIOD.toSeconds();
@@ -52,7 +52,7 @@ public final class ClusterRebuild {
     private final Started started = new Started();
 
     /**
-     * Describes one run.
+     * Creates a rebuild.
      *
      * @param selected the partitions to rebuild; empty for the whole cluster
      * @param apply false for a preview, which opens long-term storage read-only
@@ -65,9 +65,9 @@ public final class ClusterRebuild {
     }
 
     /**
-     * Prints the losses and, unless this is a preview, rebuilds. A run that has failed can be repeated.
+     * Reports the data loss and, unless this is a preview, rebuilds the partitions. A failed run can be retried.
      *
-     * @throws CommandException if a precondition is not met or a storage fails
+     * @throws CommandException if a precondition is not met or a storage operation fails
      */
     public void run() throws InterruptedException {
         try {
@@ -88,12 +88,11 @@ public final class ClusterRebuild {
         URI address = settings.get(Settings.TIER2)
                 .filter(uri -> !uri.equals(Settings.NO_TIER2))
                 .orElseThrow(() ->
-                        CommandException.badUsage("--tier2 is required: pass the long-term storage of the cluster"));
+                        CommandException.badUsage("--tier2 is required: specify the cluster's long-term storage"));
         String id = ClusterLabel.readId(address, StorageOptions.DEFAULTS)
-                .orElseThrow(
-                        () -> CommandException.failed(
-                                address
-                                        + " has no data of a cluster: mount it, or correct --tier2. A storage that only version 0.1.0 has used cannot be rebuilt"));
+                .orElseThrow(() -> CommandException.failed(
+                        address + " contains no cluster data: mount it, or correct --tier2. Storage used"
+                                + " only by version 0.1.0 does not support rebuilds"));
         ChunkStorage storage = open(address);
         ClusterFacts facts = new ClusterLabel(storage).layout().orElseGet(() -> layoutFromSettings(id, address));
         List<String> all = NodePartitions.names(facts);
@@ -115,7 +114,7 @@ public final class ClusterRebuild {
         requireStoppedNodes(admin);
         if (admin.bookies().isEmpty()) {
             throw CommandException.failed(
-                    "no bookie is registered in the ZooKeeper at " + zooKeeper + ": start the bookies first");
+                    "no bookie is registered in ZooKeeper at " + zooKeeper + ": start the bookies first");
         }
         BookKeeperLogStore logs = started.add("logs", BookKeeperLogStore.connect(options), BookKeeperLogStore::close);
         LogReplacer replacer = new LogReplacer(logs);
@@ -128,9 +127,9 @@ public final class ClusterRebuild {
             issuer.takeOver(newest.map(ClaimToken::generation).orElse(0L));
         } else if (!admin.facts().equals(Optional.of(facts))
                 || !newest.map(issuer::hasIssued).orElse(true)) {
-            throw CommandException.failed(
-                    "the ZooKeeper at " + zooKeeper
-                            + " does not have the current metadata of this cluster: correct --zookeeper, or rebuild the whole cluster, without --partition");
+            throw CommandException.failed("ZooKeeper at " + zooKeeper
+                    + " does not have this cluster's current metadata: correct --zookeeper, or omit"
+                    + " --partition to rebuild the whole cluster");
         }
         if (!apply) {
             prepare(facts, storage, address, GuardedStorage::readOnly, logs);
@@ -143,7 +142,7 @@ public final class ClusterRebuild {
         RebuildPlan plan = prepare(facts, storage, address, claim::guard, logs);
         requireStoppedNodes(admin);
         plan.commit(replacer);
-        // Last: without its ID in ZooKeeper, nodes refuse to start on a half-built cluster.
+        // Must be last: nodes cannot start on a partially rebuilt cluster while its ID is missing from ZooKeeper.
         admin.replaceFacts(facts);
     }
 
@@ -184,7 +183,7 @@ public final class ClusterRebuild {
         ClusterFacts facts = ClusterMembership.layout(id, settings);
         Set<String> stored = RocksCheckpointStore.storedPartitions(open(ClusterStorage.checkpointAddress(address)));
         if (!stored.equals(Set.copyOf(NodePartitions.names(facts)))) {
-            throw CommandException.failed("the storage has checkpoints of " + stored
+            throw CommandException.failed("the storage has checkpoints for " + stored
                     + ": correct --segments-partitions and --streams-partitions");
         }
         return facts;
@@ -194,7 +193,7 @@ public final class ClusterRebuild {
         return ClaimToken.list(new SyncChunkClient(storage), id).stream().max(Comparator.naturalOrder());
     }
 
-    /** Nodes that use another ZooKeeper are only visible by the renewals of their claim. */
+    /** Watches for claim renewals, the only way to detect nodes that use another ZooKeeper ensemble. */
     private void requireUnusedStorage(ChunkStorage storage, String id, Optional<ClaimToken> newest)
             throws InterruptedException {
         out.printf("checking for %d s that no node uses the storage%n", WATCH_SECONDS);
@@ -218,8 +217,8 @@ public final class ClusterRebuild {
     private static void requireNoLogs(LogReplacer replacer, List<String> partitions) throws InterruptedException {
         for (String partition : partitions) {
             if (replacer.hasLedgers(partition)) {
-                throw CommandException.failed("ZooKeeper still has a log of " + partition
-                        + ": name the lost partitions with --partition, or start ZooKeeper and the bookies"
+                throw CommandException.failed("ZooKeeper still has a log for " + partition
+                        + ": specify the lost partitions with --partition, or start ZooKeeper and the bookies"
                         + " with empty directories to rebuild the whole cluster");
             }
         }

@@ -36,7 +36,7 @@ final class OfflinePartition implements AutoCloseable {
     private final long epoch;
     private long frame;
 
-    /** @param logs has the intact log; null if the partition is to be rebuilt */
+    /** @param logs the store that holds the intact log; null to rebuild the partition */
     OfflinePartition(
             String name, StateMachine<?, ?> machine, RocksCheckpointStore checkpoints, @Nullable LogStore logs) {
         this.name = name;
@@ -51,7 +51,7 @@ final class OfflinePartition implements AutoCloseable {
         return epoch;
     }
 
-    /** Loads the state, and describes its origin to {@code report}. */
+    /** Loads the state and passes a description of its source to {@code report}. */
     void load(Consumer<String> report) {
         PartitionLog intact = log;
         if (intact != null) {
@@ -95,7 +95,7 @@ final class OfflinePartition implements AutoCloseable {
         return snapshot;
     }
 
-    /** Runs a step of a repair, repeating it until the rows that it reads are in memory. */
+    /** Runs a repair step, retrying until all rows that it reads are in memory. */
     <T> T call(Supplier<T> step) {
         LayeredState rows = Objects.requireNonNull(machine.rows());
         if (rows.changedBytes() > MAX_CHANGED_ROW_BYTES) {
@@ -114,7 +114,7 @@ final class OfflinePartition implements AutoCloseable {
         }
     }
 
-    /** As {@link #call}, without a result. */
+    /** Like {@link #call}, without a result. */
     void run(Runnable step) {
         call(() -> {
             step.run();
@@ -130,13 +130,16 @@ final class OfflinePartition implements AutoCloseable {
         }
     }
 
-    /** Stores the state as the partition's only checkpoint: an older one would lack the repairs. Deletes no file. */
+    /**
+     * Stores the state as the partition's only checkpoint, because older ones lack the repairs. Does not delete any
+     * files.
+     */
     void commit(LogReplacer replacer) throws InterruptedException {
         ByteBuf snapshot = Unpooled.buffer();
         machine.snapshot(snapshot);
         writeRows();
         PartitionLog intact = log;
-        // A log that started at frame 1 would pass for the complete history of the partition.
+        // A log starting at frame 1 would be mistaken for the partition's complete history.
         long last = intact == null ? frame + 1 : frame;
         Checkpoint checkpoint = loop.await(saved -> store.save(last, snapshot, saved));
         if (intact == null) {

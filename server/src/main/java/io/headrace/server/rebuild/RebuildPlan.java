@@ -54,8 +54,8 @@ final class RebuildPlan implements AutoCloseable {
     private final Map<String, OfflinePartition> partitions = new LinkedHashMap<>();
 
     /**
-     * @param rebuilt the partitions whose logs are given up
-     * @param logs the logs of the other partitions; may be null if there are no others
+     * @param rebuilt the partitions whose logs are discarded
+     * @param logs the logs of the remaining partitions; may be null if all are rebuilt
      */
     RebuildPlan(
             ClusterFacts facts,
@@ -166,7 +166,10 @@ final class RebuildPlan implements AutoCloseable {
                         : ", last change: " + Instant.ofEpochMilli(repair.newestChangeMillis()));
     }
 
-    /** Segments that clients created without the controller, such as the schema registry's tables, have other names and are never orphans. */
+    /**
+     * Segments created without the controller, such as the schema registry's tables, are named differently and are
+     * never orphans.
+     */
     private boolean isOrphan(String segment, boolean isRebuilt) {
         return SegmentName.parse(segment)
                 .filter(name -> !name.scope().isEmpty() && segment.startsWith(name.qualified()))

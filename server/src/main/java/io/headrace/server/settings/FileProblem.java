@@ -7,20 +7,20 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 
-/** Says why a file cannot be used, where the exception itself would say no more than its name. */
+/** Describes I/O errors whose exception message contains only the file name. */
 public final class FileProblem {
     private FileProblem() {}
 
-    /** The reason in a few words. */
+    /** Returns a short description of the error. */
     public static String of(IOException cause) {
         if (cause instanceof NoSuchFileException) {
-            return "there is no such file or directory";
+            return "no such file or directory";
         }
         if (cause instanceof AccessDeniedException) {
             return "permission denied";
         }
         if (cause instanceof CharacterCodingException) {
-            return "it is not in UTF-8";
+            return "not valid UTF-8";
         }
         if (cause instanceof FileSystemException file && file.getReason() != null) {
             return file.getReason();

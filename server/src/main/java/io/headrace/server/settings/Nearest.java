@@ -5,19 +5,19 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
 
-/** Finds what somebody probably meant to type. */
+/** Suggests corrections for mistyped names. */
 public final class Nearest {
 
     private Nearest() {}
 
-    /** The name closest to {@code typed}, if at most a third of its letters would have to change. */
+    /** Returns the name closest to {@code typed}, if at most a third of its characters differ. */
     public static Optional<String> name(String typed, Collection<String> names) {
         return names.stream()
                 .filter(name -> distance(typed, name) <= Math.max(1, name.length() / 3))
                 .min(Comparator.comparingInt(name -> distance(typed, name)));
     }
 
-    /** Levenshtein distance: letters to insert, delete or replace. */
+    /** Returns the Levenshtein distance between two strings. */
     static int distance(String a, String b) {
         int[] row = new int[b.length() + 1];
         for (int j = 0; j <= b.length(); j++) {

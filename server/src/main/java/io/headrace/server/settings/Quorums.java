@@ -5,11 +5,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Over how many bookies the data of a log is spread and replicated.
+ * The BookKeeper ensemble and quorum sizes of a log.
  *
- * @param ensemble bookies over which a ledger is spread
- * @param write bookies that get each frame
- * @param ack bookies that must have synced it before it counts as durable
+ * @param ensemble the number of bookies that a ledger is striped across
+ * @param write the number of bookies that receive each frame
+ * @param ack the number of bookies that must sync a frame before it is durable
  */
 public record Quorums(int ensemble, int write, int ack) {
     private static final Pattern TEXT = Pattern.compile("([1-9][0-9]?)/([1-9][0-9]?)/([1-9][0-9]?)");
@@ -17,11 +17,12 @@ public record Quorums(int ensemble, int write, int ack) {
     public Quorums {
         if (ensemble < write || write < ack || ack < write - 1 || ack < 1) {
             throw new IllegalArgumentException(
-                    "each number is at most the one before, and the last no more than one below the second");
+                    "quorums must satisfy ensemble >= write >= ack >= max(1, write - 1), got " + ensemble + "/" + write
+                            + "/" + ack);
         }
     }
 
-    /** As {@link #parse} reads it. */
+    /** Returns the quorums in the format accepted by {@link #parse}. */
     @Override
     public String toString() {
         return ensemble + "/" + write + "/" + ack;

@@ -1,23 +1,23 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.settings;
 
-/** The configuration file that documents every setting; all of its values are the defaults, commented out. */
+/** Generates the sample configuration file, which documents every setting with its default value commented out. */
 public final class SampleFile {
     private static final int WIDTH = 100;
 
     private SampleFile() {}
 
-    /** The whole text of the file. */
+    /** Returns the file contents. */
     public static String text() {
         StringBuilder out = new StringBuilder();
-        comment(out, "Settings of Headrace. Lines that start with # are comments; what stands here are the defaults.");
-        comment(out, "Use it with --config FILE, or set " + Variables.CONFIG + ".");
-        comment(out, "The command line wins over environment variables, those over this file.");
+        comment(out, "Headrace configuration. Lines starting with # are comments. The values shown are the defaults.");
+        comment(out, "Load this file with --config FILE, or set " + Variables.CONFIG + ".");
+        comment(out, "Command-line options override environment variables, which override this file.");
         for (Setting<?> setting : Settings.ALL) {
             out.append('\n');
             comment(out, setting.about());
             comment(out, "Allowed: " + setting.allowed() + ".");
-            comment(out, "Also: --" + setting.name() + " or " + setting.variable() + ".");
+            comment(out, "Override with --" + setting.name() + " or " + setting.variable() + ".");
             out.append('#')
                     .append(setting.name())
                     .append('=')

@@ -25,14 +25,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One setting, described well enough that its parsing, its help text and its place in the sample file follow.
+ * The definition of a setting, from which its parsing, help text and sample file entry are derived.
  *
- * @param name as on the command line (after {@code --}) and in the configuration file
- * @param label stands for the value in help texts, such as {@code PORT}
- * @param defaultText what holds when nothing is set; goes through the parser like any other value
- * @param allowed which values are allowed, in words, with units
- * @param about what it does, in one or two sentences
- * @param parser throws {@link IllegalArgumentException} for a value outside of what is allowed
+ * @param name the name in the configuration file and on the command line (after {@code --})
+ * @param label the value placeholder in help text, such as {@code PORT}
+ * @param defaultText the default value, parsed like any other value
+ * @param allowed a description of the valid values, including units
+ * @param about a short description of the setting
+ * @param parser parses a value, throwing {@link IllegalArgumentException} if it is invalid
  */
 public record Setting<T>(
         String name, String label, String defaultText, String allowed, String about, Function<String, T> parser) {
@@ -42,8 +42,8 @@ public record Setting<T>(
     private static final Pattern TIME = Pattern.compile("([0-9]{1,9})(ms|s|min|h)");
 
     /**
-     * Names are unique, so they suffice. The methods that a record generates would take 30 ms of a start, before the ports
-     * are open.
+     * Compares by name, which is unique. The generated record methods would add 30 ms to startup before the ports are
+     * open.
      */
     @Override
     public boolean equals(@Nullable Object other) {
@@ -55,7 +55,7 @@ public record Setting<T>(
         return name.hashCode();
     }
 
-    /** Environment variable of the same meaning. */
+    /** Returns the name of the corresponding environment variable. */
     public String variable() {
         return "HEADRACE_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
     }
@@ -64,24 +64,26 @@ public record Setting<T>(
         try {
             return parser.apply(text);
         } catch (IllegalArgumentException e) {
-            throw new SettingsException(name + ": \"" + text + "\" cannot be used (from " + origin + "); it must be "
+            throw new SettingsException(name + ": invalid value \"" + text + "\" (from " + origin + "); must be "
                     + allowed + (e.getMessage() == null ? "" : ": " + e.getMessage()));
         }
     }
 
-    /** The same, with another text for the default, such as other systems write it. */
+    /**
+     * Returns a copy that accepts {@code text} as an alias for the default value, for compatibility with other systems.
+     */
     Setting<T> withDefaultFor(String text) {
         return new Setting<>(
                 name,
                 label,
                 defaultText,
-                allowed + "; " + text + " is the default",
+                allowed + "; " + text + " selects the default",
                 about,
                 value -> parser.apply(value.equals(text) ? defaultText : value));
     }
 
     static Setting<Integer> number(String name, String label, int min, int max, int byDefault, String about) {
-        String allowed = "a whole number from " + min + " to " + max;
+        String allowed = "an integer from " + min + " to " + max;
         return new Setting<>(name, label, Integer.toString(byDefault), allowed, about, text -> {
             int value;
             try {
@@ -96,7 +98,7 @@ public record Setting<T>(
         });
     }
 
-    /** Units of a {@link #time}, smallest first. */
+    /** Units accepted by {@link #time}, smallest first. */
     private enum Unit {
         MS(1),
         S(1_000),
@@ -111,7 +113,8 @@ public record Setting<T>(
     }
 
     static Setting<Duration> time(String name, Duration min, Duration max, Duration byDefault, String about) {
-        String allowed = "a time from " + text(min) + " to " + text(max) + ", as a whole number with ms, s, min or h";
+        String allowed =
+                "a duration from " + text(min) + " to " + text(max) + ", as an integer followed by ms, s, min or h";
         return new Setting<>(name, "TIME", text(byDefault), allowed, about, text -> {
             Matcher matcher = TIME.matcher(text);
             if (!matcher.matches()) {
@@ -127,7 +130,7 @@ public record Setting<T>(
         });
     }
 
-    /** As {@link #time} reads it, with the largest unit that gives a whole number. */
+    /** Formats a duration for {@link #time}, using the largest unit that divides it evenly. */
     private static String text(Duration time) {
         String text = "";
         for (Unit unit : Unit.values()) {
@@ -144,13 +147,13 @@ public record Setting<T>(
                 name,
                 port.label,
                 port.defaultText,
-                port.allowed + "; 0 takes any free port and reports it",
+                port.allowed + "; 0 selects a free port and reports it",
                 about,
                 port.parser);
     }
 
     static Setting<Path> directory(String name, String byDefault, String about) {
-        return new Setting<>(name, "DIR", byDefault, "a path of a directory", about, text -> {
+        return new Setting<>(name, "DIR", byDefault, "a directory path", about, text -> {
             if (text.isEmpty()) {
                 throw new IllegalArgumentException();
             }
@@ -163,7 +166,7 @@ public record Setting<T>(
     }
 
     static Setting<Optional<Path>> file(String name, String about) {
-        return new Setting<>(name, "FILE", "", "a path of a file, or nothing", about, text -> {
+        return new Setting<>(name, "FILE", "", "a file path, or empty", about, text -> {
             try {
                 return text.isEmpty()
                         ? Optional.empty()
@@ -175,14 +178,14 @@ public record Setting<T>(
     }
 
     static Setting<InetAddress> host(String name, String byDefault, String about) {
-        return new Setting<>(name, "HOST", byDefault, "a host name or an IP address of this machine", about, text -> {
+        return new Setting<>(name, "HOST", byDefault, "a host name or IP address of this machine", about, text -> {
             if (text.isEmpty()) {
                 throw new IllegalArgumentException();
             }
             try {
                 return InetAddress.getAllByName(text)[0];
             } catch (UnknownHostException e) {
-                throw new IllegalArgumentException("it has no address");
+                throw new IllegalArgumentException("unknown host");
             }
         });
     }
@@ -192,14 +195,14 @@ public record Setting<T>(
                 name,
                 label,
                 "",
-                allowed + ", or nothing",
+                allowed + ", or empty",
                 about,
                 text -> text.isEmpty() ? Optional.empty() : Optional.of(text));
     }
 
-    /** Where others reach a listener. */
+    /** Creates a setting for the advertised address of a listener. */
     static Setting<Optional<Endpoint>> endpoint(String name, String about) {
-        return new Setting<>(name, "HOST:PORT", "", "a host and a port from 1 to 65535, or nothing", about, text -> {
+        return new Setting<>(name, "HOST:PORT", "", "a host and a port from 1 to 65535, or empty", about, text -> {
             if (text.isEmpty()) {
                 return Optional.empty();
             }
@@ -211,13 +214,13 @@ public record Setting<T>(
         });
     }
 
-    /** Racks, or regions and racks, by hosts. */
+    /** Creates a setting that maps hosts to racks, each with an optional region. */
     static Setting<Map<String, String>> racks(String name, String about) {
         return new Setting<>(
                 name,
                 "RACKS",
                 "",
-                "hosts with their racks, such as 10.0.0.1=a,10.0.0.2=b or 10.0.0.1=east/a, or nothing",
+                "host=rack pairs such as 10.0.0.1=a,10.0.0.2=b or 10.0.0.1=east/a, or empty",
                 about,
                 text -> {
                     Map<String, String> racks = new TreeMap<>();
@@ -232,15 +235,10 @@ public record Setting<T>(
                 });
     }
 
-    /** Origins of web pages: scheme, host, and port if it is not the usual one. */
+    /** Creates a setting for web origins, each consisting of a scheme, a host and an optional non-default port. */
     static Setting<Set<String>> origins(String name, String about) {
         return new Setting<>(
-                name,
-                "ORIGINS",
-                "",
-                "origins such as https://shop.example, with commas between, or nothing",
-                about,
-                text -> {
+                name, "ORIGINS", "", "comma-separated origins such as https://shop.example, or empty", about, text -> {
                     Set<String> origins = Arrays.stream(text.split(","))
                             .map(String::strip)
                             .filter(origin -> !origin.isEmpty())
@@ -252,9 +250,9 @@ public record Setting<T>(
                 });
     }
 
-    /** @param none a word that is allowed in place of an address, such as {@code none} */
+    /** @param none a keyword accepted instead of a URI, such as {@code none} */
     static Setting<Optional<URI>> uri(String name, List<String> schemes, URI none, String about) {
-        String allowed = "a URI that starts with " + String.join(":, ", schemes) + ":, or " + none + ", or nothing";
+        String allowed = "a URI that starts with " + String.join(":, ", schemes) + ":, or " + none + ", or empty";
         return new Setting<>(name, "URI", "", allowed, about, text -> {
             if (text.isEmpty()) {
                 return Optional.empty();
@@ -271,9 +269,9 @@ public record Setting<T>(
         });
     }
 
-    /** Where something is that nobody on the way may change. */
+    /** Creates a setting for a URL whose content must be protected from tampering in transit. */
     static Setting<Optional<URI>> https(String name, String about) {
-        return new Setting<>(name, "URL", "", "a URL with https, or http on this machine, or nothing", about, text -> {
+        return new Setting<>(name, "URL", "", "an https URL, an http URL on localhost, or empty", about, text -> {
             if (text.isEmpty()) {
                 return Optional.empty();
             }
@@ -297,11 +295,11 @@ public record Setting<T>(
                 .orElseThrow(IllegalArgumentException::new));
     }
 
-    /** Some of the constants of an enumeration, at least one. */
+    /** Creates a setting for a non-empty set of enum constants. */
     static <E extends Enum<E>> Setting<Set<E>> choices(String name, Class<E> of, String about) {
         List<E> all = List.of(of.getEnumConstants());
         String names = all.stream().map(Setting::lowerCase).collect(Collectors.joining(","));
-        return new Setting<>(name, "NAMES", names, "one or more of " + names + ", with commas between", about, text -> {
+        return new Setting<>(name, "NAMES", names, "a comma-separated list of one or more of " + names, about, text -> {
             Set<E> chosen = EnumSet.noneOf(of);
             for (String part : text.split(",", -1)) {
                 chosen.add(all.stream()

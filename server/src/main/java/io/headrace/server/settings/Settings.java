@@ -26,23 +26,20 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The settings in force. The command line wins over the environment, that over the configuration file, that over the
- * defaults.
- */
+/** The effective settings. The order of precedence is command line, environment, configuration file, defaults. */
 public final class Settings {
 
-    /** Who may reach the server. */
+    /** The access control mode. */
     public enum Security {
-        /** Only programs on this machine. */
+        /** Accepts local connections only. */
         LOOPBACK,
-        /** Everybody who can reach the address: nothing asks who they are. */
+        /** Accepts all connections without authentication. */
         OPEN,
-        /** Those with an account or an access token, over encrypted connections. */
+        /** Requires TLS and an account or access token. */
         ON
     }
 
-    /** How much goes to the log on standard error. */
+    /** The verbosity of the log on standard error. */
     public enum LogLevel {
         ERROR,
         WARN,
@@ -50,7 +47,7 @@ public final class Settings {
         DEBUG
     }
 
-    /** How a line of the log looks. */
+    /** The format of log messages. */
     public enum LogFormat {
         TEXT,
         JSON
@@ -59,120 +56,122 @@ public final class Settings {
     public static final Setting<Path> DATA = Setting.directory(
             "data",
             "./data",
-            "Where all data is kept. Created when missing; one server at a time may use it. To forget everything,"
-                    + " stop the server and delete the directory.");
+            "Data directory, created if missing. Only one server may use it at a time. To erase all"
+                    + " data, stop the server and delete the directory.");
 
     public static final Setting<InetAddress> HOST = Setting.host(
             "host",
             "127.0.0.1",
-            "Address that all ports listen on. Any address that other machines can reach also needs security=open.");
+            "Bind address for all listeners. A non-loopback address requires security=on or" + " security=open.");
 
     public static final Setting<Optional<String>> ADVERTISED_HOST = Setting.text(
             "advertised-host",
             "HOST",
-            "a host name or an IP address that clients can reach",
-            "Address that clients and other nodes are told to connect to. By default that of host; needed when host is"
-                    + " 0.0.0.0 or ::.");
+            "a host name or IP address that clients can reach",
+            "Host advertised to clients and other nodes. Defaults to host; required if host is 0.0.0.0" + " or ::.");
 
     public static final Setting<Integer> CONTROLLER_PORT =
-            Setting.port("controller-port", 9090, "Port of the controller (gRPC), to which clients connect first.");
+            Setting.port("controller-port", 9090, "Controller port (gRPC). Clients connect to this port first.");
 
     public static final Setting<Integer> STORE_PORT = Setting.port(
-            "store-port", 12_345, "Port of the segment store (TCP), to which the controller sends clients.");
+            "store-port", 12_345, "Segment store port (TCP). The controller directs clients to this port.");
 
     public static final Setting<Integer> HTTP_PORT =
-            Setting.port("http-port", 10_081, "Port for /health, administration, events, tables and console (HTTP).");
+            Setting.port("http-port", 10_081, "HTTP port for /health, administration, events, tables and the console.");
 
     public static final Setting<Optional<Endpoint>> ADVERTISED_CONTROLLER = Setting.endpoint(
             "advertised-controller",
-            "Where clients reach the controller, if that is not advertised-host with controller-port: behind NAT, in a"
-                    + " container, in a cloud's network.");
+            "Controller address advertised to clients, for use behind NAT, in containers or in cloud"
+                    + " networks. Defaults to advertised-host and controller-port.");
 
     public static final Setting<Optional<Endpoint>> ADVERTISED_STORE = Setting.endpoint(
             "advertised-store",
-            "Where clients reach the segment store, if that is not advertised-host with store-port.");
+            "Segment store address advertised to clients. Defaults to advertised-host and store-port.");
 
-    public static final Setting<Optional<Endpoint>> ADVERTISED_HTTP = Setting.endpoint(
-            "advertised-http", "Where the HTTP port is reached, if that is not advertised-host with http-port.");
+    public static final Setting<Optional<Endpoint>> ADVERTISED_HTTP =
+            Setting.endpoint("advertised-http", "Advertised HTTP address. Defaults to advertised-host and http-port.");
 
     public static final Setting<Security> SECURITY = Setting.choice(
             "security",
             EnumSet.allOf(Security.class),
             Security.LOOPBACK,
-            "Who may connect: loopback is this machine only; open is everybody who can reach the address, with no"
-                    + " password asked; on asks who they are, checks what they may do, and encrypts.");
+            "Access control mode: loopback accepts local connections only; open accepts all connections"
+                    + " without authentication; on enables authentication, authorization and TLS.");
 
     public static final Setting<Optional<Path>> ACCOUNTS = Setting.file(
             "accounts",
-            "With security=on: users with their passwords and permissions, in Pravega's format; headrace user changes it. By"
-                    + " default security/accounts under data, made at the first start with an administrator; for nodes of a"
-                    + " cluster, which all need the same, accounts beside cluster-certificate.");
+            "With security=on: file with users, passwords and permissions in Pravega's format, managed"
+                    + " with headrace user. Defaults to security/accounts in the data directory, created on first"
+                    + " start with an administrator account. Cluster nodes need identical copies and default to"
+                    + " accounts next to cluster-certificate.");
 
     public static final Setting<Optional<Path>> SIGNING_KEYS = Setting.file(
             "signing-keys",
-            "With security=on: keys that sign the tokens for segment stores, one in each line, the newest first. By default"
-                    + " security/signing-keys under data, made at the first start; for nodes of a cluster, which all need the"
-                    + " same, signing-keys beside cluster-certificate.");
+            "With security=on: file with the keys that sign segment store tokens, one per line, newest"
+                    + " first. Defaults to security/signing-keys in the data directory, created on first start."
+                    + " Cluster nodes need identical copies and default to signing-keys next to"
+                    + " cluster-certificate.");
 
     public static final Setting<Duration> TOKEN_LIFE = Setting.time(
                     "token-life",
                     Duration.ofSeconds(6),
                     Duration.ofHours(24),
                     Duration.ofMinutes(10),
-                    "With security=on: how long clients use a token at segment stores before they get a new one.")
+                    "With security=on: TTL of segment store tokens, after which clients obtain a new" + " token.")
             .withDefaultFor("-1");
 
     public static final Setting<Level> READERS_NEED = Setting.choice(
             "readers-need",
             EnumSet.of(Level.READ, Level.READ_UPDATE),
             Level.READ,
-            "With security=on: the permission that somebody needs on a reader group and on its scope in order to read with the"
-                    + " group.");
+            "With security=on: permission required on a reader group and its scope to read with that" + " group.");
 
     public static final Setting<Optional<Path>> TLS_CERTIFICATE = Setting.file(
             "tls-certificate",
-            "With security=on: the server's certificate, followed by those of authorities between, in PEM. By default the"
-                    + " server makes one, signed by an authority of its own; nodes of a cluster use cluster-certificate.");
+            "With security=on: PEM file with the server certificate, followed by any intermediate CA"
+                    + " certificates. By default, a standalone server generates a certificate signed by its own"
+                    + " CA, and cluster nodes use cluster-certificate.");
 
     public static final Setting<Optional<Path>> TLS_KEY =
-            Setting.file("tls-key", "The private key of tls-certificate, in PEM (PKCS #8).");
+            Setting.file("tls-key", "PEM file (PKCS #8) with the private key for tls-certificate.");
 
-    public static final Setting<Optional<Path>> TLS_TRUST = Setting.file(
-            "tls-trust", "The authority that has signed tls-certificate, in PEM, for clients on this machine.");
+    public static final Setting<Optional<Path>> TLS_TRUST =
+            Setting.file("tls-trust", "PEM file with the CA that signed tls-certificate, used by local clients.");
 
     public static final Setting<Optional<Path>> USERS_TRUST = Setting.file(
             "users-trust",
-            "With security=on: authorities, in PEM, that sign certificates of users. Who shows one needs no password. By default"
-                    + " the one that headrace user certificate makes.");
+            "With security=on: PEM file with the CAs that sign user certificates. Users with a valid"
+                    + " certificate need no password. Defaults to the CA created by headrace user certificate.");
 
     public static final Setting<Optional<String>> OIDC_ISSUER = Setting.text(
             "oidc-issuer",
             "URL",
-            "the issuer as it stands in access tokens",
-            "With security=on: an OpenID provider whose access tokens are accepted beside accounts.");
+            "the issuer exactly as it appears in access tokens",
+            "With security=on: OpenID provider whose access tokens are accepted in addition to" + " accounts.");
 
     public static final Setting<Optional<String>> OIDC_AUDIENCE = Setting.text(
-            "oidc-audience", "NAME", "a name", "The audience that access tokens must have; headrace by default.");
+            "oidc-audience", "NAME", "a name", "Required audience of access tokens. Defaults to headrace.");
 
     public static final Setting<Optional<URI>> OIDC_KEYS =
-            Setting.https("oidc-keys", "Where the provider has its public keys (jwks_uri).");
+            Setting.https("oidc-keys", "URL of the OpenID provider's public keys (jwks_uri).");
 
     public static final Setting<Optional<Path>> OIDC_RULES = Setting.file(
             "oidc-rules",
-            "What access tokens grant, one rule in each line: claim=value:resource,LEVEL;resource,LEVEL.");
+            "File that maps access token claims to permissions, one rule per line:"
+                    + " claim=value:resource,LEVEL;resource,LEVEL.");
 
     public static final Setting<Duration> AUDIT_LIFE = Setting.time(
             "audit-life",
             Duration.ofHours(1),
             Duration.ofDays(3650),
             Duration.ofDays(90),
-            "With security=on: how long it is kept who has logged in, who was refused, and who has changed what; a GiB of it"
-                    + " at most. headrace audit prints it.");
+            "With security=on: retention period for audit events (logins, denied requests and changes),"
+                    + " limited to 1 GiB. View them with headrace audit.");
 
     public static final Setting<Optional<Path>> AUDIT_LOG = Setting.file(
             "audit-log",
-            "With security=on: a file to which the same is written as well, one JSON object in each line. It grows until"
-                    + " somebody moves it away, which he may do at any time.");
+            "With security=on: file that also receives audit events, one JSON object per line. The file"
+                    + " is not rotated automatically, but can be moved at any time.");
 
     public static final Setting<Integer> CONNECTIONS = Setting.number(
             "connections",
@@ -180,8 +179,8 @@ public final class Settings {
             1,
             1_000_000,
             ConnectionLimit.DEFAULT,
-            "Connections that each port takes at a time; more are refused. Each may cost a few hundred kilobytes of direct"
-                    + " memory when busy.");
+            "Maximum number of concurrent connections per listener. Further connections are rejected. A"
+                    + " busy connection may use a few hundred kilobytes of direct memory.");
 
     public static final Setting<Integer> HTTP_MESSAGE_KIB = Setting.number(
             "http-message-kib",
@@ -189,12 +188,12 @@ public final class Settings {
             1,
             32 << 10,
             1024,
-            "The largest message of a WebSocket, or body of a request over HTTP, in KiB.");
+            "Maximum size of a WebSocket message or HTTP request body, in KiB.");
 
     public static final Setting<Set<String>> HTTP_ORIGINS = Setting.origins(
             "http-origins",
-            "Origins of other servers whose web pages may call this one from a browser. Its own pages always may, and"
-                    + " so may programs other than browsers.");
+            "Origins allowed to make cross-origin browser requests (CORS). Same-origin requests and"
+                    + " non-browser clients are always allowed.");
 
     public static final Setting<Integer> SEGMENTS_PARTITIONS = Setting.number(
             "segments-partitions",
@@ -202,7 +201,8 @@ public final class Settings {
             1,
             1024,
             4,
-            "Number of partitions that store segments. Fixed when a server, or the first node of a cluster, is first started.");
+            "Number of partitions that store segments. Cannot be changed after the server or cluster"
+                    + " first starts.");
 
     public static final Setting<Integer> STREAMS_PARTITIONS = Setting.number(
             "streams-partitions",
@@ -210,7 +210,8 @@ public final class Settings {
             1,
             64,
             1,
-            "Number of partitions that store scopes and streams. Fixed when a server, or the first node of a cluster, is first started.");
+            "Number of partitions that store scopes and streams. Cannot be changed after the server or"
+                    + " cluster first starts.");
 
     public static final Setting<Integer> CACHE_MIB = Setting.number(
             "cache-mib",
@@ -218,8 +219,9 @@ public final class Settings {
             16,
             1 << 20,
             256,
-            "Memory for the newest data and for data read back, in MiB, shared by all partitions. It is direct memory:"
-                    + " more of it may need a larger -XX:MaxDirectMemorySize in HEADRACE_JAVA_OPTS.");
+            "Size of the cache for recently written and reloaded data, in MiB, shared by all"
+                    + " partitions. The cache uses direct memory, so a larger value may require raising"
+                    + " -XX:MaxDirectMemorySize in HEADRACE_JAVA_OPTS.");
 
     public static final Setting<Integer> JOURNAL_MIB = Setting.number(
             "journal-mib",
@@ -227,20 +229,21 @@ public final class Settings {
             64,
             1 << 24,
             8192,
-            "How large the journal of a single server grows before it gives room back, in MiB; a tenth of the disk at"
-                    + " most, unless this is set. Data stays there until then if long-term storage is on the same disk.");
+            "Journal size at which a standalone server starts reclaiming space, in MiB. Limited to a"
+                    + " tenth of the disk unless set explicitly. If long-term storage is on the same disk, data"
+                    + " stays in the journal until this size is reached.");
 
-    /** What {@link #TIER2} is if there is to be no long-term storage. */
+    /** The value of {@link #TIER2} that disables long-term storage. */
     public static final URI NO_TIER2 = URI.create("none");
 
     public static final Setting<Optional<URI>> TIER2 = Setting.uri(
             "tier2",
             List.of("file", "hdfs", "s3"),
             NO_TIER2,
-            "Long-term storage, to which data moves from the log: file:///DIR, hdfs://HOST:PORT/DIR?conf=CONFDIR,"
-                    + " s3://BUCKET/PREFIX?region=REGION, or s3://BUCKET/PREFIX?endpoint=URL for other storages with"
-                    + " the protocol of S3. By default the directory tier2 under data; none leaves all data in the log."
-                    + " The storage cannot be changed once it holds data.");
+            "Long-term storage for data moved out of the log: file:///DIR,"
+                    + " hdfs://HOST:PORT/DIR?conf=CONFDIR, s3://BUCKET/PREFIX?region=REGION, or"
+                    + " s3://BUCKET/PREFIX?endpoint=URL for S3-compatible storage. Defaults to tier2 in the data"
+                    + " directory; none keeps all data in the log. Cannot be changed once the storage holds data.");
 
     public static final Setting<Integer> TIER2_LAG_MIB = Setting.number(
             "tier2-lag-mib",
@@ -248,18 +251,19 @@ public final class Settings {
             16,
             1 << 24,
             4096,
-            "How much data may wait in the log for long-term storage, in MiB, over all partitions; each append counts"
-                    + " 256 bytes more. Above that writers wait until some of it has moved. What stays in the journal"
-                    + " anyway (journal-mib) does not wait.");
+            "Maximum backlog of log data awaiting long-term storage, in MiB, across all partitions."
+                    + " Each append counts an additional 256 bytes. Writers are blocked while the backlog exceeds"
+                    + " this limit. Data retained in the journal because of journal-mib is not counted.");
 
     public static final Setting<Duration> TIER2_DELAY = Setting.time(
             "tier2-delay",
             Duration.ofMillis(1),
             Duration.ofHours(1),
             Duration.ofSeconds(10),
-            "After this time data moves from the log to long-term storage, however little it is. With s3 it takes six"
-                    + " times as long, for open transactions twelve times. If the storage is on the disk of a single"
-                    + " server's journal, data stays there instead until the journal is full, unless this is set.");
+            "Time after which data moves from the log to long-term storage regardless of its size. The"
+                    + " delay is multiplied by 6 for s3 and by 12 for open transactions. If a standalone server's"
+                    + " journal and storage share a disk, data stays in the journal until it is full, unless this"
+                    + " value is set explicitly.");
 
     public static final Setting<Integer> SCRUB_RATE_MIB = Setting.number(
             "scrub-rate-mib",
@@ -282,31 +286,32 @@ public final class Settings {
             Duration.ofSeconds(1),
             Duration.ofHours(24),
             Duration.ofMinutes(30),
-            "How often retention policies are applied. A stream is truncated where it ended at an earlier check, or at"
-                    + " what its subscribers have read, so some data stays one period longer than the policy says.");
+            "Interval at which retention policies are applied. A stream is truncated at its tail as of"
+                    + " an earlier check, or at the position of its subscribers, so data may be kept one interval"
+                    + " longer than the policy specifies.");
 
     public static final Setting<Duration> WATERMARK_PERIOD = Setting.time(
             "watermark-period",
             Duration.ofSeconds(1),
             Duration.ofHours(1),
             Duration.ofSeconds(10),
-            "How often watermarks are written for streams whose writers note times.");
+            "Interval at which watermarks are written for streams whose writers report timestamps.");
 
     public static final Setting<Duration> TRANSACTION_LIFE = Setting.time(
             "transaction-life",
             Duration.ofSeconds(10),
             Duration.ofDays(30),
             Duration.ofHours(24),
-            "Longest time that a transaction may stay open, or a thousand times its first lease if that is shorter."
-                    + " After that it is aborted, even if its writer still renews its lease.");
+            "Maximum lifetime of a transaction, further limited to 1000 times its initial lease. After"
+                    + " this time the transaction is aborted, even if its lease is still being renewed.");
 
     public static final Setting<Duration> TRANSACTION_LEASE = Setting.time(
             "transaction-lease",
             Duration.ofSeconds(10),
             Duration.ofDays(30),
             Duration.ofMinutes(10),
-            "Longest lease that a writer may ask for. A transaction is aborted when its lease ends without being renewed."
-                    + " After a restart or fail-over of the controller each open transaction gets a lease of this"
+            "Maximum lease that a writer may request. A transaction is aborted when its lease expires."
+                    + " After a controller restart or failover, every open transaction receives a lease of this"
                     + " length.");
 
     public static final Setting<Integer> SCALING_PACE = Setting.number(
@@ -315,100 +320,101 @@ public final class Settings {
             1,
             LoadOptions.MAX_PACE,
             1,
-            "How many times faster than usual streams follow their load: every duration of automatic scaling is divided"
-                    + " by this. For tests and demonstrations.");
+            "Speed-up factor for auto-scaling. All auto-scaling durations are divided by this value."
+                    + " Intended for tests and demos.");
 
     public static final Setting<Optional<String>> ZOOKEEPER = Setting.text(
             "zookeeper",
             "HOSTS",
             "addresses such as zk1:2181,zk2:2181,zk3:2181",
-            "For nodes of a cluster: the ZooKeeper ensemble through which they find each other and their bookies.");
+            "Cluster only: ZooKeeper ensemble that nodes use to discover each other and the bookies.");
 
     public static final Setting<Optional<String>> NODE = new Setting<>(
             "node",
             "NAME",
             "",
-            "up to 64 letters, digits, dots, _ and -, or nothing",
-            "For nodes of a cluster: the name of this one, which must be unique. By default a name is generated and"
-                    + " kept in the data directory.",
+            "up to 64 letters, digits, dots, _ and -, or empty",
+            "Cluster only: unique node name. By default, a name is generated and stored in the data" + " directory.",
             Settings::nodeName);
 
     public static final Setting<Set<Role>> ROLES = Setting.choices(
             "roles",
             Role.class,
-            "For nodes of a cluster: the roles of this one. A store keeps and serves data, a controller manages streams"
-                    + " and serves the controller's port, a gateway serves administration and events over HTTP. Every"
-                    + " node has /health.");
+            "Cluster only: roles of this node. A store holds and serves data, a controller manages"
+                    + " streams and serves the controller API, and a gateway serves administration and events"
+                    + " over HTTP. Every node serves /health.");
 
     public static final Setting<Integer> WEIGHT = Setting.number(
-            "weight", "N", 1, 100, 1, "For nodes of a cluster: how many partitions this one takes compared to others.");
+            "weight", "N", 1, 100, 1, "Cluster only: this node's share of partitions relative to other nodes.");
 
     public static final Setting<Quorums> BOOKIES = new Setting<>(
             "bookies",
             "E/W/A",
             "3/3/2",
-            "three numbers: bookies that a ledger is spread over, copies of each entry, and copies that must be synced"
+            "three numbers: bookies per ledger, replicas per entry, and replicas that must be synced"
                     + " before a write is acknowledged",
-            "For nodes of a cluster: ensemble size, write quorum and ack quorum of the log in BookKeeper. To go on"
-                    + " after the loss of a bookie there must be one more than the first number: with three bookies"
-                    + " choose 2/2/2.",
+            "Cluster only: BookKeeper ensemble size, write quorum and ack quorum for the log. To"
+                    + " tolerate the loss of a bookie, run at least one more bookie than the ensemble size. With"
+                    + " three bookies, use 2/2/2.",
             Quorums::parse);
 
     public static final Setting<Map<String, String>> BOOKIE_RACKS = Setting.racks(
             "bookie-racks",
-            "For nodes of a cluster: the rack, or region and rack, of each host with bookies. The copies of an entry go"
-                    + " to different racks where possible. Use the same value on all nodes.");
+            "Cluster only: rack, or region and rack, of each bookie host. Replicas are placed in"
+                    + " different racks where possible. Use the same value on all nodes.");
 
     public static final Setting<Duration> BOOKIE_TIMEOUT = Setting.time(
             "bookie-timeout",
             Duration.ofSeconds(2),
             Duration.ofMinutes(10),
             Duration.ofSeconds(30),
-            "For bookies: timeout of the session with ZooKeeper, and how long after its end the other bookies start to"
-                    + " restore the replicas of a missing bookie. Use the same value on all bookies.");
+            "Bookies only: ZooKeeper session timeout, and the delay after session expiry before other"
+                    + " bookies re-replicate a missing bookie's ledgers. Use the same value on all bookies.");
 
     public static final Setting<Optional<Path>> CLUSTER_CERTIFICATE = Setting.file(
             "cluster-certificate",
-            "For all processes of a cluster with security=on, and commands that look at one: the certificate by which the"
-                    + " others know this one, and its private key, in one PEM file. headrace cluster certificate makes it.");
+            "PEM file with the certificate and private key that identify this process in a cluster with"
+                    + " security=on. Required by all cluster processes and by commands that inspect the cluster."
+                    + " Create it with headrace cluster certificate.");
 
     public static final Setting<Optional<Path>> CLUSTER_TRUST = Setting.file(
             "cluster-trust",
-            "The authority of all certificates of the cluster's processes, in PEM. It must have signed none for anybody else."
-                    + " By default authority.pem beside cluster-certificate.");
+            "PEM file with the CA that signs all cluster certificates. This CA must not sign any other"
+                    + " certificates. Defaults to authority.pem next to cluster-certificate.");
 
     public static final Setting<Duration> SESSION_TIMEOUT = Setting.time(
             "session-timeout",
             Duration.ofSeconds(2),
             Duration.ofMinutes(1),
             Duration.ofSeconds(5),
-            "For nodes of a cluster: timeout of the session with ZooKeeper. A node that is silent for this long loses"
-                    + " its partitions to others. ZooKeeper allows 2 to 20 of its ticks; with headrace zookeeper that"
-                    + " is 2 to 20 s.");
+            "Cluster only: ZooKeeper session timeout. If a node is unresponsive for this long, its"
+                    + " partitions fail over to other nodes. ZooKeeper allows 2 to 20 ticks, which is 2 to 20 s"
+                    + " with headrace zookeeper.");
 
     public static final Setting<Integer> BUS_PORT =
-            Setting.port("bus-port", 5702, "For nodes of a cluster: port for the event bus between them.");
+            Setting.port("bus-port", 5702, "Cluster only: port for the inter-node event bus.");
 
     public static final Setting<Optional<Endpoint>> ADVERTISED_BUS = Setting.endpoint(
             "advertised-bus",
-            "For nodes of a cluster: where the other nodes reach the event bus of this one, if that is not"
-                    + " advertised-host with bus-port.");
+            "Cluster only: event bus address advertised to other nodes. Defaults to advertised-host and"
+                    + " bus-port.");
 
     public static final Setting<LogLevel> LOG_LEVEL = Setting.choice(
             "log-level",
             EnumSet.allOf(LogLevel.class),
             LogLevel.INFO,
-            "How much is logged to standard error; debug also shows the stack traces of a failed start and of the"
-                    + " storage.");
+            "Level of the log on standard error. The debug level also shows stack traces for startup"
+                    + " failures and storage errors.");
 
     public static final Setting<LogFormat> LOG_FORMAT = Setting.choice(
             "log-format",
             EnumSet.allOf(LogFormat.class),
             LogFormat.TEXT,
-            "How the log looks: lines for people, or one JSON object a line for programs, with timestamp (milliseconds since"
-                    + " 1970), level, threadName, loggerName, formattedMessage and throwable, which is null without an exception.");
+            "Log format: human-readable text, or one JSON object per line with the fields timestamp"
+                    + " (epoch milliseconds), level, threadName, loggerName, formattedMessage and throwable (null"
+                    + " if there is no exception).");
 
-    /** Every setting, in the order in which help and sample file show them. */
+    /** All settings, in the order shown in the help and the sample file. */
     public static final List<Setting<?>> ALL = List.of(
             DATA,
             HOST,
@@ -466,7 +472,7 @@ public final class Settings {
             LOG_LEVEL,
             LOG_FORMAT);
 
-    /** Those that mean something for nodes of a cluster only. */
+    /** Settings that apply only to clusters. */
     public static final List<Setting<?>> OF_CLUSTER = List.of(
             ZOOKEEPER,
             NODE,
@@ -481,7 +487,7 @@ public final class Settings {
             BUS_PORT,
             ADVERTISED_BUS);
 
-    /** Those of a server without others. */
+    /** Settings that apply to a standalone server. */
     public static final List<Setting<?>> OF_STANDALONE =
             ALL.stream().filter(setting -> !OF_CLUSTER.contains(setting)).toList();
 
@@ -496,12 +502,12 @@ public final class Settings {
     }
 
     /**
-     * Works out the settings in force.
+     * Resolves the effective settings.
      *
-     * @param commandLine by setting name
-     * @param environment all variables of the process, of which those of other programs are ignored
-     * @param file the configuration file; null for the one that the environment names, if any
-     * @throws SettingsException if a setting is unknown or its value cannot be used
+     * @param commandLine the command-line values by setting name
+     * @param environment all environment variables; unrelated ones are ignored
+     * @param file the configuration file, or null to use the one specified in the environment, if any
+     * @throws SettingsException if a setting is unknown or has an invalid value
      */
     public static Settings resolve(
             Map<String, String> commandLine, Map<String, String> environment, @Nullable Path file) {
@@ -537,7 +543,7 @@ public final class Settings {
         return new Value(setting.parse(setting.defaultText(), "default"), setting.defaultText(), true);
     }
 
-    /** Checks a node's name here, because the data directory will keep it for good. */
+    /** Validates the node name early because it is stored permanently in the data directory. */
     private static Optional<String> nodeName(String text) {
         if (!text.isEmpty() && !NodeInfo.isId(text)) {
             throw new IllegalArgumentException();
@@ -551,12 +557,12 @@ public final class Settings {
             properties.load(reader);
         } catch (NoSuchFileException e) {
             throw new SettingsException(
-                    "configuration file " + file + " does not exist: correct --config or " + Variables.CONFIG);
+                    "configuration file " + file + " does not exist; check --config or " + Variables.CONFIG);
         } catch (IOException e) {
             throw new SettingsException("configuration file " + file + " cannot be read: " + FileProblem.of(e));
         } catch (IllegalArgumentException e) {
             throw new SettingsException("configuration file " + file + " cannot be read: " + e.getMessage()
-                    + " (a backslash is written as two)");
+                    + " (backslashes must be doubled)");
         }
         List<String> known = ALL.stream().map(Setting::name).toList();
         Map<String, String> texts = new TreeMap<>();
@@ -565,34 +571,33 @@ public final class Settings {
             if (!known.contains(name)) {
                 String hint = Nearest.name(name, known)
                         .map(near -> "; did you mean \"" + near + "\"?")
-                        .orElse("; known are " + String.join(", ", known));
-                throw new SettingsException(
-                        "configuration file " + file + ": there is no setting \"" + name + "\"" + hint);
+                        .orElse("; valid settings are " + String.join(", ", known));
+                throw new SettingsException("configuration file " + file + ": unknown setting \"" + name + "\"" + hint);
             }
         }
         return texts;
     }
 
-    /** The value in force. */
-    @SuppressWarnings("unchecked") // resolve() puts under each key what its own parser returned
+    /** Returns the effective value. */
+    @SuppressWarnings("unchecked") // resolve() stores the result of each setting's own parser.
     public <T> T get(Setting<T> setting) {
         return (T) value(setting).value;
     }
 
-    /** The value in force as it was written. */
+    /** Returns the effective value in its unparsed form. */
     public String text(Setting<?> setting) {
         return value(setting).text;
     }
 
     /**
-     * One line for each variable that is ignored but seems to be meant for Headrace. This is no error, since other programs
-     * may have set it.
+     * Returns a warning for each unrecognized environment variable that appears to be intended for Headrace. These are
+     * not errors because other programs may have set them.
      */
     public List<String> complaints() {
         return Variables.complaints(environment);
     }
 
-    /** Whether nobody has set it. */
+    /** Returns true if the setting was not set explicitly. */
     public boolean isDefault(Setting<?> setting) {
         return value(setting).isDefault;
     }
@@ -600,7 +605,7 @@ public final class Settings {
     private Value value(Setting<?> setting) {
         Value value = values.get(setting);
         if (value == null) {
-            throw new IllegalArgumentException(setting.name() + " is not in the table");
+            throw new IllegalArgumentException("unregistered setting: " + setting.name());
         }
         return value;
     }

@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.settings;
 
-/** A setting is unknown or has a value that cannot be used. The message is for the person who set it. */
+/** Thrown if a setting is unknown or has an invalid value. The message is shown to the user. */
 public final class SettingsException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** A complaint in one line that says what to set instead. */
+    /** Creates an exception with a one-line message that explains how to correct the setting. */
     public SettingsException(String message) {
         super(message, null, false, false);
     }

@@ -6,36 +6,38 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The environment variables of Headrace. Those of settings have their names, the others are here. */
+/**
+ * Environment variables that do not correspond to a setting. Variables for settings are derived from the setting names.
+ */
 public final class Variables {
-    /** The configuration file. */
+    /** Path of the configuration file. */
     public static final String CONFIG = "HEADRACE_CONFIG";
 
-    /** Controllers of the server that commands talk to. */
+    /** Controller addresses for client commands. */
     public static final String CONTROLLER = "HEADRACE_CONTROLLER";
 
-    /** The HTTP port of that server. */
+    /** HTTP address for client commands. */
     public static final String HTTP = "HEADRACE_HTTP";
 
-    /** The name under which that server is remembered. */
+    /** Name of the context to use. */
     public static final String CONTEXT = "HEADRACE_CONTEXT";
 
-    /** Who a command acts for there. */
+    /** Username for authentication. */
     public static final String USER = "HEADRACE_USER";
 
-    /** A file with the password. */
+    /** Path of the password file. */
     public static final String PASSWORD_FILE = "HEADRACE_PASSWORD_FILE";
 
-    /** A file with the certificate of that server or of its authority. */
+    /** Path of the server or CA certificate to trust. */
     public static final String TRUST = "HEADRACE_TRUST";
 
-    /** A file with a certificate, by which commands log in, and its private key. */
+    /** Path of the file with the client certificate and private key. */
     public static final String CERTIFICATE = "HEADRACE_CERTIFICATE";
 
-    /** Options for the JVM, which the launcher reads. */
+    /** JVM options, read by the launcher. */
     public static final String JAVA_OPTS = "HEADRACE_JAVA_OPTS";
 
-    /** The launcher sets it if standard error is a terminal. */
+    /** Set by the launcher if standard error is a terminal. */
     public static final String PROGRESS = "HEADRACE_PROGRESS";
 
     private static final String PREFIX = "HEADRACE_";
@@ -50,15 +52,15 @@ public final class Variables {
     private Variables() {}
 
     /**
-     * Whether Kubernetes has set a variable, as it does for each service: one that is named headrace-http has
-     * HEADRACE_HTTP_PORT, too.
+     * Returns whether a variable was injected by Kubernetes for a service. For example, a service named headrace-http
+     * defines HEADRACE_HTTP_PORT.
      */
     static boolean isOfKubernetes(String name, String value) {
         return SERVICE.matcher(name).matches()
                 || (name.endsWith("_PORT") && SERVICE_ADDRESS.matcher(value).matches());
     }
 
-    /** One line for each variable that seems to be meant for Headrace but is not known. */
+    /** Returns a warning for each unrecognized variable that appears to be intended for Headrace. */
     public static List<String> complaints(Map<String, String> environment) {
         List<String> known = Stream.concat(Settings.ALL.stream().map(Setting::variable), OTHERS.stream())
                 .toList();
@@ -75,9 +77,9 @@ public final class Variables {
         List<String> ends = known.stream()
                 .map(variable -> variable.substring(PREFIX.length()))
                 .toList();
-        return "environment variable " + name + " is ignored: there is none of that name"
+        return "unknown environment variable " + name + " is ignored"
                 + Nearest.name(name.substring(PREFIX.length()), ends)
                         .map(near -> "; did you mean " + PREFIX + near + "?")
-                        .orElse("; headrace config shows those of all settings");
+                        .orElse("; run headrace config to list the variables for all settings");
     }
 }

@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * What can be set and how: one table ({@link io.headrace.server.settings.Settings#ALL}) from which the command line, the
- * environment variables, the configuration file, its documented sample and all validation derive. Used once, on the main
- * thread, before anything else starts; must never know what a setting is used for.
+ * Server configuration. Command-line options, environment variables, the configuration file, its documented sample and
+ * all validation derive from a single list, {@link io.headrace.server.settings.Settings#ALL}. Settings are resolved
+ * once on the main thread before anything else starts. This package must not depend on how a setting is used.
  */
 @NullMarked
 package io.headrace.server.settings;

@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Describes, inside long-term storage, the cluster that uses it. All methods block. There are two chunks, each created once:
+ * Records in long-term storage which cluster uses it. All methods block. The label consists of two write-once chunks:
  *
  * <pre>
  * cluster          the ID of the cluster
@@ -35,12 +35,12 @@ public final class ClusterLabel {
 
     private final SyncChunkClient storage;
 
-    /** The caller remains responsible for closing the storage. */
+    /** Creates a label accessor. The caller remains responsible for closing the storage. */
     public ClusterLabel(ChunkStorage storage) {
         this.storage = new SyncChunkClient(storage);
     }
 
-    /** The ID of the cluster; empty if no cluster has used the storage. */
+    /** Returns the cluster ID, or empty if no cluster has used the storage. */
     public Optional<String> id() {
         return storage.read(ID);
     }
@@ -61,7 +61,7 @@ public final class ClusterLabel {
         }
     }
 
-    /** The slot tables of the cluster; empty if they are missing or corrupt. */
+    /** Returns the cluster's slot tables, or empty if they are missing or corrupt. */
     public Optional<ClusterFacts> layout() {
         return storage.read(LAYOUT)
                 .map(text -> text.split("\n", 2))
@@ -85,7 +85,8 @@ public final class ClusterLabel {
     }
 
     /**
-     * Writes the missing parts of the label. A full storage is left to a later start, because only a running cluster can free space.
+     * Writes the missing parts of the label. If the storage is full, writing is deferred to a later startup, because
+     * only a running cluster can free space.
      *
      * @throws StartException if the storage belongs to another cluster
      */
@@ -107,7 +108,7 @@ public final class ClusterLabel {
             }
         } catch (StorageException e) {
             if (e.kind() != StorageException.Kind.ALREADY_EXISTS) {
-                LOG.warn("Failed to store the cluster layout; the next start retries: {}", e.getMessage());
+                LOG.warn("Failed to store the cluster layout, will retry at the next startup: {}", e.getMessage());
             }
         }
     }

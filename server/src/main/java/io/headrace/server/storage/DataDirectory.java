@@ -16,7 +16,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The directory that holds all data of a server, in use by this process alone from opening to closing. */
+/** A server's data directory, locked exclusively by this process until closed. */
 public final class DataDirectory implements AutoCloseable {
     private static final String LOCK = "lock";
 
@@ -29,10 +29,11 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Takes the directory into use, creating it if there is none.
+     * Locks the directory, creating it if necessary.
      *
-     * @param marker file that every directory of this kind has, except a new one
-     * @throws StartException if another server uses it, it is not one of Headrace, or it cannot be written to
+     * @param marker the name of a file that exists in every initialized directory of this kind
+     * @throws StartException if the directory is in use by another server, is not a Headrace data directory, or is not
+     *     writable
      */
     public static DataDirectory open(Path path, String marker) {
         FileChannel lockFile = null;
@@ -53,7 +54,7 @@ public final class DataDirectory implements AutoCloseable {
             }
             throw new StartException(
                     "cannot write to the data directory " + path + " (" + FileProblem.of(e)
-                            + "): give this user the right to, or choose another with --data",
+                            + "): grant this user write permission, or choose another directory with --data",
                     e);
         } catch (StartException e) {
             close(lockFile, e);
@@ -74,7 +75,7 @@ public final class DataDirectory implements AutoCloseable {
         }
         if (lock == null) {
             throw new StartException("the data directory " + path
-                    + " is in use by another server: stop that one, or choose another directory with --data");
+                    + " is in use by another server: stop that server, or choose another directory with --data");
         }
     }
 
@@ -87,8 +88,9 @@ public final class DataDirectory implements AutoCloseable {
             boolean strange = files.map(file -> Objects.toString(file.getFileName()))
                     .anyMatch(name -> !ours.contains(name) && !name.equals("lost+found"));
             if (strange) {
-                throw new StartException("the directory " + path + " is not empty and has no " + marker
-                        + ": if it is a Headrace data directory, restore that file; else choose another with --data");
+                throw new StartException("directory " + path + " is not empty and has no " + marker
+                        + ": if it is a Headrace data directory, restore that file; otherwise choose another"
+                        + " directory with --data");
             }
         }
     }
@@ -103,7 +105,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Lets another server use the directory. The lock file stays: only the lock on it matters. */
+    /** Releases the lock. The lock file is not deleted, because its existence has no meaning. */
     @Override
     public void close() throws IOException {
         lockFile.close();

@@ -6,20 +6,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Back-pressure from long-term storage: holds writers while too much data waits for it in the log. They go on as soon as a
- * little has moved, so with a slow storage they wait often but briefly, and write at its pace. Only the first of these
- * waits is logged, until an eighth of the bound has become free.
+ * Applies backpressure from long-term storage by pausing writers while the backlog in the log is at its limit. Writers
+ * resume as soon as the backlog shrinks slightly, so slow storage causes frequent short pauses that throttle writers to
+ * its throughput. Only the first pause is logged until the backlog falls one eighth below the limit.
  *
- * <p>One thread calls {@link #holds}; the rest may be read by any.
+ * <p>{@link #holds} must be called from a single thread. The other methods are thread-safe.
  */
 final class LagBound {
     private static final Logger LOG = LoggerFactory.getLogger(LagBound.class);
     private static final long MIB = 1L << 20;
 
-    /** Part of the bound that must be free before writers go on. */
+    /** Fraction of the limit that must be free before writers resume. */
     private static final double STEP = 1.0 / 1024;
 
-    /** Part of the bound that must be free before the log says that writers need not wait any more. */
+    /** Fraction of the limit that must be free before the end of throttling is logged. */
     private static final double ROOM = 1.0 / 8;
 
     private final long mostBytes;
@@ -31,10 +31,10 @@ final class LagBound {
     }
 
     /**
-     * Whether writers must wait now.
+     * Updates the state and returns whether writers must be paused.
      *
-     * @param waitingBytes how much waits in the log
-     * @param problem what the storage's last answer was if it failed, else empty
+     * @param waitingBytes the backlog in the log
+     * @param problem supplies the error of the last storage operation, or an empty string if it succeeded
      */
     boolean holds(long waitingBytes, Supplier<String> problem) {
         if (waitingBytes >= mostBytes) {
@@ -42,8 +42,7 @@ final class LagBound {
             if (!isReached) {
                 isReached = true;
                 LOG.warn(
-                        "{} MiB wait in the log for the long-term storage, which is the limit: writers wait for it from"
-                                + " here on. {}",
+                        "Long-term storage backlog reached its limit at {} MiB; throttling writers. {}",
                         waitingBytes / MIB,
                         problem.get());
             }
@@ -52,7 +51,7 @@ final class LagBound {
             if (isReached && waitingBytes < mostBytes * (1 - ROOM)) {
                 isReached = false;
                 LOG.info(
-                        "{} MiB wait in the log for the long-term storage: writers need not wait any more",
+                        "Long-term storage backlog is down to {} MiB; writers are no longer throttled",
                         waitingBytes / MIB);
             }
         }
@@ -60,8 +59,8 @@ final class LagBound {
     }
 
     /**
-     * Whether the storage slows writers down. Unlike {@link #holds} this does not change with each of their short waits, so
-     * an alert can be based on it.
+     * Returns whether writers are being throttled. Unlike {@link #holds}, this does not toggle with each short pause,
+     * so it is suitable for alerts.
      */
     boolean isReached() {
         return isReached;

@@ -14,14 +14,14 @@ import io.headrace.tiering.claim.TokenIssuer;
 import java.nio.file.Path;
 
 /**
- * The two storage claims of a single server. The journal claims the checkpoints, and the checkpoints claim long-term storage, so the server
- * detects an older copy of the whole data directory or of a part of it.
+ * The two storage claims of a standalone server. The journal claims the checkpoints, and the checkpoints claim
+ * long-term storage, so the server detects a full or partial rollback of the data directory.
  */
 public final class LocalClaims {
     private LocalClaims() {}
 
     /**
-     * Opens the storage of checkpoints under the journal's claim. Blocks.
+     * Opens the checkpoint storage under the journal's claim. Blocks.
      *
      * @throws StartException if the journal is older than the checkpoints
      */
@@ -62,8 +62,11 @@ public final class LocalClaims {
                 longTerm,
                 new SyncChunkClient(checkpoints)::identity,
                 (file, isStorageOlder) -> (isStorageOlder
-                                ? "the long-term storage (--tier2) is older than this data directory, so it may lack chunks: put the current storage back"
-                                : "another copy of this data directory has used the long-term storage (--tier2) more recently, and this copy would delete its data: use that copy, or restore a storage of the same age")
+                                ? "the long-term storage (--tier2) is older than this data directory, so it may lack"
+                                        + " chunks: restore the current storage"
+                                : "another copy of this data directory has used the long-term storage (--tier2) more"
+                                        + " recently, and this copy would delete its data: use that copy, or restore the storage"
+                                        + " from the same point in time")
                         + ". To accept the loss, stop any other copy and create the empty file chunks/" + file
                         + " in this data directory");
     }

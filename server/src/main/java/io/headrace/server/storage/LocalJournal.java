@@ -17,38 +17,42 @@ import java.nio.file.Path;
 import java.util.function.LongSupplier;
 
 /**
- * The journal of a single server, in its data directory, with a watch on the disk that it is on.
+ * The journal in a standalone server's data directory, and the monitor for its disk.
  *
  * @param logs the logs of all partitions
- * @param disk how much room there is
- * @param budgetBytes size up to which it may grow before it gives room back
+ * @param disk monitors the free disk space
+ * @param budgetBytes the size at which the journal starts reclaiming space
  */
 public record LocalJournal(JournalLogStore logs, DiskSpace disk, long budgetBytes) implements AutoCloseable {
-    /** The directory beside the journal that has the checkpoints. It is made after the journal. */
+    /** The checkpoint directory, a sibling of the journal directory. It is created after the journal. */
     public static final String CHECKPOINTS = "chunks";
 
     private static final long MIB = 1L << 20;
 
-    /** On a large disk, so much is kept free for what deletes and truncates. */
+    /** Space reserved on large disks for deletions and truncations. */
     private static final long RESERVE_BYTES = 128 * MIB;
 
-    /** What a start writes itself, with room for a few deletions. */
+    /** Space required for startup plus a few deletions. */
     private static final long START_BYTES = 16 * MIB;
 
-    /** On a disk that is short of space, data moves if there is room for so many journal files, and as many can be freed. */
+    /**
+     * When disk space is low, data is moved only if this many journal files fit into the free space and as many can be
+     * reclaimed.
+     */
     private static final int RECLAIM_FILES = 2;
 
-    /** Part of the disk that the journal takes at most, unless its size is set. */
+    /** Limits the journal to one tenth of the disk, unless its size is configured. */
     private static final int DISK_PART = 10;
 
-    /** The directory in which former builds kept BookKeeper and ZooKeeper. */
+    /** The directory in which builds before 0.1.0 stored BookKeeper and ZooKeeper data. */
     private static final String FORMER = "storage";
 
     /**
-     * Opens the journal, or makes a new one. Blocks while it is read.
+     * Opens or creates the journal. Blocks while reading it.
      *
-     * @param data a directory that this process has locked
-     * @throws StartException if the disk is full, the journal is missing or damaged, or a former build has written the directory
+     * @param data a data directory locked by this process
+     * @throws StartException if the disk is full, the journal is missing or corrupt, or the directory has the pre-0.1.0
+     *     format
      */
     public static LocalJournal open(Path data, Settings settings) throws IOException {
         if (Files.exists(data.resolve(FORMER))) {
@@ -59,8 +63,8 @@ public record LocalJournal(JournalLogStore logs, DiskSpace disk, long budgetByte
         Path directory = data.resolve("journal");
         if (!JournalLogStore.exists(directory)) {
             if (Files.exists(data.resolve(CHECKPOINTS))) {
-                throw new StartException(directory + " is missing or empty, though a server has used " + data
-                        + ": mount or restore it; nothing has been changed");
+                throw new StartException(directory + " is missing or empty, but " + data
+                        + " has been used before: mount or restore the journal; no data was modified");
             }
             Files.createDirectories(directory);
             WholeFile.syncNames(data);
@@ -80,9 +84,9 @@ public record LocalJournal(JournalLogStore logs, DiskSpace disk, long budgetByte
     }
 
     /**
-     * Has the journal give space back whenever the disk is short of it.
+     * Makes the journal release space whenever disk space is low.
      *
-     * @param liveBytes how much data is in the journal only, and has not been deleted; asked on any thread
+     * @param liveBytes supplies the size of the live data that exists only in the journal; called from any thread
      */
     public void yieldSpace(LongSupplier liveBytes) {
         long fileBytes = JournalOptions.fileBytes(budgetBytes);
@@ -91,7 +95,7 @@ public record LocalJournal(JournalLogStore logs, DiskSpace disk, long budgetByte
                 logs.spaceIs(Space.ENOUGH);
                 return;
             }
-            // Data that moves is on the disk twice for a while, and to move it must not fill the disk.
+            // Moved data temporarily exists twice on the disk, and must not fill it.
             boolean hasRoom = disk.freeBytes() > START_BYTES + RECLAIM_FILES * fileBytes;
             boolean gains = logs.bytes() - liveBytes.getAsLong() > RECLAIM_FILES * fileBytes;
             logs.spaceIs(hasRoom && gains ? Space.RECLAIM : Space.SHORT);
@@ -102,7 +106,7 @@ public record LocalJournal(JournalLogStore logs, DiskSpace disk, long budgetByte
         try {
             return JournalLogStore.open(options, FatalErrors::endNow);
         } catch (DamagedException e) {
-            throw new StartException(e.getMessage() + "; nothing has been changed", e);
+            throw new StartException(e.getMessage() + "; no data was modified", e);
         }
     }
 

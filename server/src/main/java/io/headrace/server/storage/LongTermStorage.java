@@ -39,27 +39,30 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The long-term storage of a server, shared by all partitions, with the status of each. May be used from any thread. */
+/**
+ * Manages the long-term storage shared by a server's partitions, and tracks each partition's tiering status.
+ * Thread-safe.
+ */
 public final class LongTermStorage implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LongTermStorage.class);
     private static final long MIB = 1L << 20;
     private static final long HEAP_PER_OPEN_CHUNK = 64 << 10;
     private static final int POLL_MILLIS = 10;
 
-    /** How long a start waits for a storage that does not answer, before the server serves without. */
+    /** How long startup waits for unresponsive storage before continuing without it. */
     private static final long ANSWER_SECONDS = 10;
 
     private static final int FLUSH_BYTES = 4 << 20;
 
     /**
-     * For storages whose chunks can be read only when sealed. There each flush makes a chunk, and fewer, larger ones are
-     * better.
+     * Flush size for storage whose chunks are readable only after sealing. Each flush creates a chunk, so fewer, larger
+     * flushes are preferable.
      */
     private static final int SEALED_FLUSH_BYTES = 8 << 20;
 
     private static final int SEALED_PATIENCE = 6;
 
-    /** Of what stays in the log, the pieces may count this part beside their data: they take memory. */
+    /** Pieces use memory, so their overhead is limited to 1/16 of the data that may stay in the log. */
     private static final int PIECES_PART = 16;
 
     private final URI address;
@@ -70,7 +73,7 @@ public final class LongTermStorage implements AutoCloseable {
     private final MemoryBudget blocks;
     private final LagBound bound;
 
-    /** So much may stay in the log without waiting for the storage. */
+    /** The number of bytes that may stay in the log without counting as backlog. */
     private final long staysBytes;
 
     private final Map<String, TierStatus> partitions = new ConcurrentHashMap<>();
@@ -100,14 +103,14 @@ public final class LongTermStorage implements AutoCloseable {
     }
 
     /**
-     * Opens the storage that is set, or by default a directory beside the log.
+     * Opens the configured storage, which defaults to a subdirectory of the data directory.
      *
-     * @param data directory of the server
-     * @param partitions how many there will be
-     * @param blockBytes memory of all partitions for what is read back
-     * @param journal the log, if that is in files of this server
+     * @param data the server's data directory
+     * @param partitions the number of segments partitions
+     * @param blockBytes the size of the block cache shared by all partitions
+     * @param journal the local journal; empty on a cluster node
      * @param issuer returns the issuer of the ownership claim on the opened storage
-     * @throws StartException if it cannot be used
+     * @throws StartException if the storage cannot be opened
      */
     public static LongTermStorage open(
             Settings settings,
@@ -149,19 +152,22 @@ public final class LongTermStorage implements AutoCloseable {
                 stays);
     }
 
-    /** Whether a storage is on the same disk as a directory: then moving data there frees nothing. */
+    /** Returns whether the storage is on the same disk as the directory, in which case moving data frees no space. */
     private static boolean isOnDiskOf(Path directory, URI address) throws IOException {
         return "file".equals(address.getScheme())
                 && Files.getFileStore(directory).equals(Files.getFileStore(Path.of(address.getPath())));
     }
 
-    /** Open chunks of each partition. The segment of each stays in memory, so a small heap has fewer. */
+    /**
+     * Returns the open chunk limit per partition. Each open chunk pins its segment in memory, so a small heap lowers
+     * the limit.
+     */
     private static int openChunks(StorageTraits traits, int partitions) {
         long most = Math.min(traits.openChunks(), Runtime.getRuntime().maxMemory() / HEAP_PER_OPEN_CHUNK);
         return (int) Math.max(1, most / partitions);
     }
 
-    /** Address of a place within a storage. */
+    /** Returns the URI of a child path within the storage. */
     public static URI below(URI storage, String name) {
         String path = storage.getRawPath().replaceAll("/+$", "") + "/" + name;
         String query = storage.getRawQuery() == null ? "" : "?" + storage.getRawQuery();
@@ -174,25 +180,24 @@ public final class LongTermStorage implements AutoCloseable {
             return ChunkStorages.open(address);
         } catch (StorageException e) {
             throw new StartException(
-                    "the long-term storage (--" + Settings.TIER2.name() + ") cannot be used: " + e.getMessage(), e);
+                    "cannot open the long-term storage (--" + Settings.TIER2.name() + "): " + e.getMessage(), e);
         }
     }
 
     /**
-     * The identity of the storage.
+     * Returns the storage identity.
      *
-     * @throws StartException if it does not answer, or there is no storage
+     * @throws StartException if the storage does not respond or is disabled
      */
     public String identity(Duration limit) throws InterruptedException {
         Promise<String> identity = Promise.promise();
         if (storage == null) {
-            identity.fail("there is none");
+            identity.fail("long-term storage is disabled");
         } else {
             storage.identity(Runnable::run, Callback.of(identity::complete, identity::fail));
         }
         try {
-            return Await.result(
-                    "asking the long-term storage " + address + " for its identity", identity.future(), limit);
+            return Await.result("reading the identity of long-term storage " + address, identity.future(), limit);
         } catch (StartException e) {
             throwIfConflict();
             throw e;
@@ -205,32 +210,34 @@ public final class LongTermStorage implements AutoCloseable {
         });
     }
 
-    /** The label of the cluster that uses this storage. It can be written after {@link #identity} has returned. */
+    /** Returns the cluster label of this storage. It is writable once {@link #identity} has returned. */
     public ClusterLabel clusterLabel() {
         return new ClusterLabel(Objects.requireNonNull(storage));
     }
 
-    /** The ownership claim; empty if there is no storage. */
+    /** Returns the ownership claim, or empty if long-term storage is disabled. */
     public Optional<StorageClaim> claim() {
         return Optional.ofNullable(claim);
     }
 
-    /** The storage as one partition uses it. The partition counts as starting from here on. */
+    /** Creates a partition's view of the storage and resets the partition's status to starting. */
     public Tier of(String partition, Loop loop, Consumer<SegmentCommand> self) {
         partitions.put(partition, TierStatus.NEW);
         return new Tier(
                 partition, storage, loop::execute, self, options, blocks, status -> partitions.put(partition, status));
     }
 
-    /** Drops the status of a partition that is no longer here. */
+    /** Removes the status of a partition that this node no longer owns. */
     public void forget(String partition) {
         partitions.remove(partition);
     }
 
     /**
-     * Waits until the storage has told its identity, for {@link #ANSWER_SECONDS} at most: without it everything else works.
+     * Waits up to {@link #ANSWER_SECONDS} for the storage identity. Startup continues on timeout, because the rest of
+     * the server works without long-term storage.
      *
-     * @throws StartException if it is not the one that the data is in, or another copy of the data uses it
+     * @throws StartException if the storage does not hold this server's data, or another copy of the data directory
+     *     uses it
      */
     public void awaitKnown() throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(ANSWER_SECONDS);
@@ -238,8 +245,8 @@ public final class LongTermStorage implements AutoCloseable {
             throwIfConflict();
             if (System.nanoTime() > deadline) {
                 LOG.warn(
-                        "the long-term storage {} does not answer: until it does, new data stays in the log, and data"
-                                + " that has left the log cannot be read. {}",
+                        "Long-term storage {} is not responding. Until it recovers, new data stays in"
+                                + " the log and tiered data cannot be read. {}",
                         address,
                         problem());
                 return;
@@ -249,15 +256,15 @@ public final class LongTermStorage implements AutoCloseable {
         for (TierStatus status : partitions.values()) {
             if (status.state() == TierStatus.State.WRONG_STORAGE) {
                 throw new StartException("the long-term storage " + address + " (--" + Settings.TIER2.name()
-                        + ") is not the one that the data is in: " + status.problem());
+                        + ") does not hold this server's data: " + status.problem());
             }
         }
     }
 
     /**
-     * Whether so much waits in the log that writers must wait, too.
+     * Returns whether writers must be paused because of the backlog or another condition.
      *
-     * @param isElse whether they wait for another reason
+     * @param isElse whether another condition requires a pause
      */
     public boolean holdsWriters(BooleanSupplier isElse) {
         long waiting =
@@ -265,17 +272,17 @@ public final class LongTermStorage implements AutoCloseable {
         return bound.holds(waiting, this::problem) || isElse.getAsBoolean();
     }
 
-    /** The status of each partition. */
+    /** Returns the status of each partition. */
     public Map<String, TierStatus> statuses() {
         return Map.copyOf(partitions);
     }
 
-    /** Counts of all calls so far. */
+    /** Returns the cumulative call statistics. */
     public StorageCalls calls() {
         return calls;
     }
 
-    /** Whether the storage slows writers down, as {@link LagBound#isReached} says. */
+    /** Returns whether the storage is throttling writers; see {@link LagBound#isReached}. */
     public boolean writersWait() {
         return bound.isReached();
     }
@@ -292,7 +299,7 @@ public final class LongTermStorage implements AutoCloseable {
                 .orElse("");
     }
 
-    /** The worst state that a partition is in. */
+    /** Returns the most severe state of any partition. */
     private TierStatus.State state() {
         return partitions.values().stream()
                 .map(TierStatus::state)
@@ -309,7 +316,7 @@ public final class LongTermStorage implements AutoCloseable {
         };
     }
 
-    /** For {@code /health}. */
+    /** Returns the long-term storage section of {@code /health}. */
     public JsonObject report() {
         long waitingBytes = Math.max(0, logBytes() - staysBytes);
         long millis = partitions.values().stream()

@@ -14,7 +14,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A storage whose calls are counted. */
+/** A storage decorator that records call counts and latencies. */
 final class MeasuredStorage implements ChunkStorage {
     private final ChunkStorage storage;
     private final StorageCalls calls;

@@ -16,20 +16,20 @@ import java.util.Properties;
 import java.util.UUID;
 
 /**
- * Which node of which cluster a data directory belongs to. Everything else in the directory may be lost: all data is on the
- * bookies and in long-term storage.
+ * Identifies the cluster and node that a data directory belongs to. The rest of the directory is disposable, because
+ * all data is on the bookies and in long-term storage.
  *
- * @param cluster id of the cluster
- * @param node name of the node
+ * @param cluster the cluster ID
+ * @param node the node name
  */
 public record NodeFile(String cluster, String node) {
     public static final String NAME = "node.properties";
 
     /**
-     * Reads the file, or writes it if the directory is new.
+     * Reads the file, or creates it if the directory is new.
      *
-     * @param cluster id of the cluster that has been found
-     * @throws StartException if the directory belongs to another cluster or another node
+     * @param cluster the cluster ID found in ZooKeeper
+     * @throws StartException if the directory belongs to another cluster or node
      */
     public static NodeFile readOrCreate(Path directory, Settings settings, String cluster) throws IOException {
         Path file = directory.resolve(NAME);
@@ -44,16 +44,15 @@ public record NodeFile(String cluster, String node) {
         }
         NodeFile found = new NodeFile(properties.getProperty("cluster", ""), properties.getProperty("node", ""));
         if (!found.cluster.equals(cluster)) {
-            throw new StartException(
-                    "the data directory " + directory + " belongs to a node of cluster " + found.cluster
-                            + ", and the ZooKeeper at "
-                            + settings.get(Settings.ZOOKEEPER).orElse("") + " has cluster " + cluster
-                            + ": correct --" + Settings.ZOOKEEPER.name() + ", or use another directory"
-                            + ". If ZooKeeper has lost its data, or a rebuild was interrupted, see headrace cluster rebuild --help");
+            throw new StartException("the data directory " + directory + " belongs to cluster " + found.cluster
+                    + ", but ZooKeeper at " + settings.get(Settings.ZOOKEEPER).orElse("") + " has cluster " + cluster
+                    + ": correct --" + Settings.ZOOKEEPER.name()
+                    + ", or use another directory. If ZooKeeper has lost its data, or a rebuild was"
+                    + " interrupted, see headrace cluster rebuild --help");
         }
         if (!wanted.orElse(found.node).equals(found.node)) {
             throw new StartException("the data directory " + directory + " belongs to node " + found.node + ", not "
-                    + wanted.get() + ": leave --" + Settings.NODE.name() + " out, or use another directory");
+                    + wanted.get() + ": remove --" + Settings.NODE.name() + ", or use another directory");
         }
         return found;
     }

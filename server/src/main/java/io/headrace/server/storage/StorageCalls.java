@@ -13,11 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
 
-/**
- * Counts the calls of a storage by outcome, and how long they took until the caller was told. May be used from any thread.
- */
+/** Counts storage calls by outcome and records their latency up to the callback. Thread-safe. */
 public final class StorageCalls {
-    /** What a storage is asked. */
+    /** The measured storage operations. */
     enum Operation {
         IDENTITY,
         PUT,
@@ -31,10 +29,10 @@ public final class StorageCalls {
         MERGE
     }
 
-    /** Upper bounds of the buckets, in milliseconds; there is one more bucket without a bound. */
+    /** Upper bounds of the histogram buckets, in milliseconds. A final bucket is unbounded. */
     private static final int[] BOUNDS = {1, 2, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000};
 
-    /** The calls of one kind. */
+    /** Statistics for one operation. */
     private static final class Calls {
         final LongAdder succeeded = new LongAdder();
         final Map<StorageException.Kind, LongAdder> failed = new ConcurrentHashMap<>();
@@ -60,7 +58,7 @@ public final class StorageCalls {
 
     private final Map<Operation, Calls> operations = new ConcurrentHashMap<>();
 
-    /** A call begins; it is counted when the callback is called. */
+    /** Starts timing a call and returns a callback that records it on completion. */
     <T> Callback<T> begin(Operation operation, Callback<T> callback) {
         long begun = System.nanoTime();
         return Callback.of(
@@ -84,7 +82,7 @@ public final class StorageCalls {
         return operations.computeIfAbsent(operation, key -> new Calls());
     }
 
-    /** Adds the counts of all operations that have been called. */
+    /** Adds the metrics of every operation that has been called at least once. */
     public void addTo(Samples samples) {
         operations.forEach((operation, calls) -> {
             String name = name(operation);

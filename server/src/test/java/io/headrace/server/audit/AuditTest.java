@@ -97,7 +97,7 @@ final class AuditTest {
         try (TestServer server = TestServer.in(data);
                 HeadraceClient client = HeadraceClient.connect(server.controller())) {
             write(client, Duration.ofDays(1), bytes -> bytes > 0);
-            // As if the events had been there for a minute longer than they are kept.
+            // A negative retention simulates events that expired a minute ago.
             write(client, Duration.ofMinutes(-1), bytes -> bytes == 0);
         }
     }
@@ -142,7 +142,7 @@ final class AuditTest {
         }
     }
 
-    /** Writes an event, and waits until the stream has as many bytes as are expected. */
+    /** Writes an event and waits until the stream size satisfies the predicate. */
     private void write(HeadraceClient client, Duration life, LongPredicate isExpected) throws InterruptedException {
         log.add(CHANGE);
         AuditWriter writer = new AuditWriter(log, client, Optional.empty(), life);
@@ -153,7 +153,7 @@ final class AuditTest {
         }
     }
 
-    /** -1 while there is no stream. */
+    /** Returns the size of the audit stream, or -1 if it does not exist. */
     private static long bytes(HeadraceClient client) {
         return client.reader(AuditWriter.STREAM, Serializers.utf8())
                 .ranges()

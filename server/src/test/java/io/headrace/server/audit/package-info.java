@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-/** What the audit keeps, and what it leaves out. */
+/** Tests for audit event recording, deduplication and retention. */
 @NullMarked
 package io.headrace.server.audit;
 

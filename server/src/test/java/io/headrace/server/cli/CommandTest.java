@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A server for all tests of a class, and the command line as it is typed. */
+/** Base class for CLI tests. Starts one server per test class and runs commands against it. */
 abstract class CommandTest {
     private static final int FAILED = 1;
     private static final int BAD_USAGE = 2;
@@ -42,10 +42,10 @@ abstract class CommandTest {
         server.close();
     }
 
-    /** What a command has printed, and how it ended. */
+    /** The exit code and output of a command. */
     record Outcome(int exitCode, String out, String err) {
 
-        /** The only line of standard output. */
+        /** Parses standard output as a single line of JSON. */
         JsonObject json() {
             assertThat(out).hasLineCount(1);
             return new JsonObject(out);
@@ -56,7 +56,7 @@ abstract class CommandTest {
         }
     }
 
-    /** Runs a command line, whose words have spaces between. */
+    /** Runs a command with space-separated arguments. */
     Outcome run(String commandLine) {
         return run("", commandLine.split(" "));
     }
@@ -87,7 +87,7 @@ abstract class CommandTest {
         return outcome;
     }
 
-    /** Runs a command that must fail, and returns what it says. */
+    /** Runs a command that must fail and returns its error output. */
     String fails(String commandLine) {
         return message(run(commandLine), FAILED);
     }
@@ -102,7 +102,7 @@ abstract class CommandTest {
         return outcome.err();
     }
 
-    /** A stream of the test's scope, with these lines in it. */
+    /** Creates a stream in the test scope and writes the given lines to it. */
     String stream(String name, int segments, String... lines) {
         String stream = scope + "/" + name;
         ok("scope create --if-absent " + scope);

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Reader groups, tables, and what is asked of the whole server. */
+/** Tests the reader group, table and server-wide commands. */
 final class GroupCommandsTest extends CommandTest {
     private static final long PATIENCE = 60;
 
@@ -45,7 +45,7 @@ final class GroupCommandsTest extends CommandTest {
         assertThat(unread(group)).isEqualTo(35);
         assertThat(ok("reader-group reset --to latest " + group).out()).contains("skips 35 B");
         assertThat(unread(group)).isZero();
-        assertThat(ok("reader-group describe " + group).out()).contains("everything is read");
+        assertThat(ok("reader-group describe " + group).out()).contains("caught up");
         ok("reader-group reset --to earliest " + group);
         assertThat(unread(group)).isEqualTo(35);
         ok("reader-group reset --to time:2100-01-01T00:00:00Z " + group);
@@ -58,10 +58,10 @@ final class GroupCommandsTest extends CommandTest {
 
         assertThat(fails("reader-group describe " + scope + "/f")).contains("did you mean " + group + "?");
         ok("reader-group delete " + group);
-        assertThat(fails("reader-group delete " + group)).contains("there is no reader group");
+        assertThat(fails("reader-group delete " + group)).contains("reader group " + group + " does not exist");
     }
 
-    /** Events were deleted, a stream was deleted, and one was deleted and created again. */
+    /** Covers a truncated stream, a deleted stream and a recreated stream. */
     @Test
     void aGroupThatIsBehindDeletedDataIsDescribedAndReset() {
         String kept = stream("a", 1, "one", "two");
@@ -83,10 +83,9 @@ final class GroupCommandsTest extends CommandTest {
         assertThat(described.getJsonArray("missing"))
                 .extracting(missing -> ((JsonObject) missing).getString("deleted"))
                 .containsExactly("EVENTS", "STREAM", "FORMER_STREAM");
-        assertThat(ok("reader-group describe " + group).out())
-                .contains("events that the group had not read", "created again");
+        assertThat(ok("reader-group describe " + group).out()).contains("  unread events\n", "since recreated");
         assertThat(ok("reader-group reset --dry-run --to current " + group).out())
-                .contains("nothing changes", "was deleted: is dropped");
+                .contains("no change", "drops the deleted stream");
         for (String place : List.of("current", "latest", "earliest")) {
             ok("reader-group reset --to " + place + " " + group);
             JsonObject now = ok("reader-group describe -o json " + group).json();
@@ -112,7 +111,7 @@ final class GroupCommandsTest extends CommandTest {
         ok("reader-group create " + scope + "/g " + stream);
         try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
             ReaderGroup group = client.readerGroups(scope).group("g");
-            // It passes no checkpoint that it is shown.
+            // This reader never acknowledges checkpoints.
             TestSubscriber<GroupEvent<String>> slow = group.reader("slow", Serializers.utf8())
                     .eventsAndCheckpoints()
                     .test();
@@ -158,7 +157,7 @@ final class GroupCommandsTest extends CommandTest {
                 .contains("pear")
                 .doesNotContain("apple");
         ok("kvt remove " + table + " apple");
-        assertThat(fails("kvt get " + table + " apple")).contains("there is no key apple", "headrace kvt scan");
+        assertThat(fails("kvt get " + table + " apple")).contains("key apple does not exist", "headrace kvt scan");
         assertThat(isMisused("kvt get " + table + " pomegranate")).contains("11 bytes", "8");
         ok("kvt delete " + table);
         assertThat(fails("kvt get " + table + " apple")).contains("there is no", "headrace kvt list " + scope);
@@ -190,7 +189,7 @@ final class GroupCommandsTest extends CommandTest {
             assertThat(ok("", "kvt", "get", table, "--", key).out()).isEqualTo("@" + file + "\n");
             ok("", "kvt", "remove", table, "--", key);
         }
-        assertThat(ok("kvt scan " + table).err()).contains("no such entries");
+        assertThat(ok("kvt scan " + table).err()).contains("no matching entries");
     }
 
     @Test
@@ -209,13 +208,13 @@ final class GroupCommandsTest extends CommandTest {
         environment.put("HEADRACE_CONTROLLER", "127.0.0.1:1");
         String here = server.controller().getAuthority();
         assertThat(ok("context list").err()).contains("headrace context add");
-        assertThat(ok("context add here --controller " + here).out()).contains("is used from now on");
+        assertThat(ok("context add here --controller " + here).out()).contains("as the current context");
         assertThat(ok("context add there --controller 127.0.0.1:1").out()).contains("headrace context use there");
         assertThat(ok("scope list --context here").out()).startsWith("SCOPE");
         assertThat(fails("scope list --context thee")).contains("did you mean there?", "headrace context list");
         environment.put("HEADRACE_CONTEXT", "there");
         environment.remove("HEADRACE_CONTROLLER");
-        // The test's own default is left out.
+        // Resolve directly because run() would set a default controller.
         assertThat(resolved()).isEqualTo("127.0.0.1:1");
         environment.remove("HEADRACE_CONTEXT");
         assertThat(resolved()).isEqualTo(here);
@@ -225,7 +224,7 @@ final class GroupCommandsTest extends CommandTest {
                 .extracting(context -> context.getString("name") + context.getBoolean("current"))
                 .containsExactly("herefalse", "theretrue");
         ok("context remove there");
-        assertThat(fails("context use there")).contains("there is no context there");
+        assertThat(fails("context use there")).contains("context there does not exist");
         assertThat(isMisused("context add there --controller nowhere")).contains("HOST:PORT");
     }
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** {@code headrace mirror}, between two servers and an archive. */
+/** Tests {@code headrace mirror} between two servers and an archive. */
 final class MirrorCommandsTest extends CommandTest {
     private static TestServer other;
 
@@ -75,13 +75,13 @@ final class MirrorCommandsTest extends CommandTest {
         ok("kvt put " + scope + "/table aa first");
         ok("kvt put " + scope + "/table bb second");
 
-        assertThat(ok("mirror" + places(here(), backup("one"))).out()).contains("has all of " + scope);
+        assertThat(ok("mirror" + places(here(), backup("one"))).out()).contains("is in sync for " + scope);
         ok("kvt remove " + scope + "/table aa");
         ok(String.join("\n", numbers(200, 210)) + "\n", "write", stream);
         JsonObject second = ok("mirror -o json" + places(here(), backup("one"))).json();
         assertThat(second.getLong("copied")).isBetween(1L, 1000L);
         ok("mirror" + places(backup("one"), there()));
-        assertThat(ok("mirror release" + places(backup("one"), there())).out()).contains("takes writers");
+        assertThat(ok("mirror release" + places(backup("one"), there())).out()).contains("now accepts writes");
 
         assertThat(read(stream, there())).hasSize(210).isEqualTo(read(stream, here()));
         assertThat(ok("kvt scan " + scope + "/table --controller " + there()).out())
@@ -102,18 +102,21 @@ final class MirrorCommandsTest extends CommandTest {
                         .json()
                         .getLong("missingBytes"))
                 .isEqualTo(90);
-        assertThat(ok("mirror release" + places(here(), there())).out()).contains("takes writers");
+        assertThat(ok("mirror release" + places(here(), there())).out()).contains("now accepts writes");
         assertThat(read(stream, there())).containsExactly(numbers(0, 10));
     }
 
-    /** That login is for some server, perhaps for the other end. Had it been used, its password file would have been missed. */
+    /**
+     * The credentials in the environment may belong to the other server. Using them here would fail on the missing
+     * password file.
+     */
     @Test
     void aContextWithoutALoginDoesNotGetThatOfTheEnvironment() {
         stream("numbers", 1, numbers(0, 10));
         ok("context add open --controller " + server.controller().getAuthority());
         environment.put("HEADRACE_USER", "admin");
         environment.put("HEADRACE_PASSWORD_FILE", data.resolve("missing").toString());
-        assertThat(ok("mirror" + places("open", backup("open"))).out()).contains("has all of " + scope);
+        assertThat(ok("mirror" + places("open", backup("open"))).out()).contains("is in sync for " + scope);
         assertThat(fails("mirror" + places(here(), backup("open")))).contains("password file");
     }
 
@@ -139,7 +142,7 @@ final class MirrorCommandsTest extends CommandTest {
                 .contains(stream);
     }
 
-    /** Such a table has other ids of segments than the one before, at whichever end that was. */
+    /** A table recreated on either side has different segment IDs than its predecessor. */
     @Test
     void copiesTablesThatHaveTheNameOfADeletedOne() {
         stream("numbers", 1);
@@ -156,7 +159,7 @@ final class MirrorCommandsTest extends CommandTest {
         ok("scope delete --recursive " + scope);
         ok("mirror release" + places(backup("tables"), here()));
         assertThat(entries(here())).isEqualTo(entries);
-        ok("kvt get " + scope + "/table k3"); // it is in the segment in which clients look for it
+        ok("kvt get " + scope + "/table k3"); // Verifies that the key is in the segment that clients route it to.
     }
 
     private void table(int partitions, String value) {
@@ -246,7 +249,7 @@ final class MirrorCommandsTest extends CommandTest {
         ok("more\n", "write", stream, "--controller", there());
     }
 
-    /** More than fits into one append. */
+    /** The data exceeds the size of a single append. */
     @Test
     void copiesMuchAtOnce() {
         String[] lines = IntStream.range(0, 20)
@@ -280,6 +283,6 @@ final class MirrorCommandsTest extends CommandTest {
         assertThat(fails("mirror" + places(backup("none"), there()))).contains("there is no archive");
         assertThat(isMisused("mirror " + scope)).contains("--from");
         assertThat(isMisused("mirror --from " + here() + " --to " + there() + " _system"))
-                .contains("scopes of the system");
+                .contains("system scopes");
     }
 }

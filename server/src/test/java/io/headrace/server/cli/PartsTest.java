@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/** What commands are made of, without a server. */
+/** Tests CLI parsing and formatting without a server. */
 final class PartsTest {
 
     @ParameterizedTest
@@ -54,7 +54,7 @@ final class PartsTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "7", "d", "7x", "-1s", "1.5h", "999999999999999w"})
     void whatIsNoTimeIsExplained(String text) {
-        assertThatThrownBy(() -> Units.duration(text)).hasMessageContaining("no time such as");
+        assertThatThrownBy(() -> Units.duration(text)).hasMessageContaining("invalid duration");
     }
 
     @Test
@@ -92,11 +92,11 @@ final class PartsTest {
         }
         RoutingKeys keys = new RoutingKeys();
         assertThatThrownBy(() -> input(List.of(good, directory.resolve("none")), "", keys, true))
-                .hasMessage(directory.resolve("none") + " cannot be read: there is no such file or directory");
+                .hasMessage("cannot read " + directory.resolve("none") + ": no such file or directory");
         assertThatThrownBy(() -> input(List.of(good, directory), "", keys, false))
-                .hasMessageContaining("is a directory: name its files");
+                .hasMessageContaining("is a directory; specify files");
         assertThatThrownBy(() -> input(List.of(good, large), "", keys, true))
-                .hasMessage(large + " is too large: an event can have at most 8388608 bytes here");
+                .hasMessage(large + " is too large; the maximum event size is 8388608 bytes");
         EventInput endless = input(List.of(), "x".repeat(EventInput.MAX_BYTES + 1), keys, true);
         assertThatThrownBy(() -> events(endless)).hasMessageContaining("standard input is too large");
         EventInput line = input(List.of(good, large), "", keys, false);
@@ -138,7 +138,7 @@ final class PartsTest {
                 .asString(StandardCharsets.UTF_8)
                 .isEqualTo("v\tw");
         assertThatThrownBy(keys("--key-separator=\\t", "--key-field=a")::extractor)
-                .hasMessageContaining("give one of");
+                .hasMessageContaining("mutually exclusive");
     }
 
     @Test

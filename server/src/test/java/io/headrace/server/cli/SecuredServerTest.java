@@ -37,13 +37,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a server with access control tells about those who use it, and how it limits them. */
+/** Tests auditing, authentication and quotas on a server with access control. */
 @Timeout(120)
 final class SecuredServerTest {
     private static final int HTTP_MILLIS = 2_000;
     private static final int SILENCE = 0;
 
-    /** In place of a status: the machine was too busy even for the handshake. */
+    /** Pseudo status for a TLS handshake that timed out on an overloaded machine. */
     private static final int NO_HANDSHAKE = -1;
 
     private static final String WRONG = "not-the-password";
@@ -113,7 +113,7 @@ final class SecuredServerTest {
         return outcome;
     }
 
-    /** Returns the status, or {@link #SILENCE}. */
+    /** Creates a scope and returns the HTTP status, or {@link #SILENCE} on timeout. */
     private int createOverHttp(String scope) throws Exception {
         Identity admin = new Identity("admin", ready.getString("passwordFile"), "", ready.getString("trust"));
         HttpsURLConnection connection =
@@ -139,7 +139,7 @@ final class SecuredServerTest {
         }
     }
 
-    /** Without what differs from run to run. */
+    /** Parses an audit event and removes the fields that vary between runs. */
     private static JsonObject essence(String line) {
         JsonObject event = new JsonObject(line);
         assertThat(event.getInstant("time")).isNotNull();
@@ -230,20 +230,19 @@ final class SecuredServerTest {
             asAdministrator("audit", "--output", "json").out().lines().forEach(line -> noted.add(essence(line)));
             return noted.containsAll(expected);
         });
-        // The same login is noted again after a minute.
+        // The same login is audited again after a minute.
         assertThat(noted.stream().filter(expected::contains).distinct()).containsExactlyElementsOf(expected);
         assertThat(Files.readAllLines(file).stream().map(SecuredServerTest::essence))
                 .containsAll(noted);
         assertThat(Files.readString(file)).doesNotContain(WRONG);
         assertThat(asAdministrator("audit").out())
-                .contains(
-                        "user:guest  127.0.0.1  may not sealStream: needs READ_UPDATE on prn::/scope:plant/stream:raw,"
-                                + " has READ");
+                .contains("user:guest  127.0.0.1  denied sealStream: requires READ_UPDATE on"
+                        + " prn::/scope:plant/stream:raw, has READ");
         assertThat(asAdministrator("audit", "--since", "2100-01-01T00:00:00Z").out())
                 .isEmpty();
     }
 
-    /** The environment may have the login for the other server. */
+    /** The credentials in the environment may belong to the other server. */
     @Test
     void aMirrorLogsInAsItsContextSays() throws Exception {
         asAdministrator("scope", "create", "plant");
@@ -276,7 +275,7 @@ final class SecuredServerTest {
         String accounts = folder.resolve("data/security/accounts").toString();
         Path certificate = folder.resolve("guest.pem");
         String[] make = {"user", "certificate", "guest", "--accounts", accounts, "--out", certificate.toString()};
-        assertThat(run(Map.of(), make).err()).contains("there is no user guest");
+        assertThat(run(Map.of(), make).err()).contains("user guest does not exist");
         for (String[] command : List.of(
                 new String[] {"user", "add", "guest", "--no-password", "--accounts", accounts},
                 new String[] {"user", "grant", "guest", "prn::*", "READ", "--accounts", accounts},
@@ -284,7 +283,7 @@ final class SecuredServerTest {
             Outcome outcome = run(Map.of(), command);
             assertThat(outcome.exitCode()).as(outcome.toString()).isZero();
         }
-        assertThat(run(Map.of(), make).err()).contains("exists already");
+        assertThat(run(Map.of(), make).err()).contains("already exists");
         Map<String, String> guest = Map.of("HEADRACE_CERTIFICATE", certificate.toString());
         eventually(() -> run(guest, "scope", "list").out().contains("plant"));
         assertThat(run(guest, "tier").err()).isEmpty();
@@ -335,10 +334,10 @@ final class SecuredServerTest {
         user("revoke", "anna", "prn::*");
         eventually(() -> run(Map.of(), list).err().contains("Authorization failed"));
         assertThat(run(Map.of("HEADRACE_USER", "anna"), "scope", "list").err())
-                .contains("no terminal to ask for the password");
+                .contains("cannot prompt for a password without a terminal");
     }
 
-    /** Runs {@code headrace user ...}, and returns what it prints. */
+    /** Runs a {@code headrace user} command and returns its output. */
     private String user(String... words) {
         List<String> command = new ArrayList<>(List.of("user"));
         command.addAll(List.of(words));

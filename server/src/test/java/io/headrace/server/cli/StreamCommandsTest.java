@@ -32,8 +32,8 @@ final class StreamCommandsTest extends CommandTest {
 
     @Test
     void scopesComeAndGo() {
-        assertThat(ok("scope create " + scope).out()).isEqualTo("created the scope " + scope + "\n");
-        assertThat(fails("scope create " + scope)).contains("is there already", "--if-absent");
+        assertThat(ok("scope create " + scope).out()).isEqualTo("created scope " + scope + "\n");
+        assertThat(fails("scope create " + scope)).contains("already exists", "--if-absent");
         assertThat(ok("scope list").out())
                 .startsWith("SCOPE\n")
                 .contains(scope + "\n")
@@ -44,7 +44,8 @@ final class StreamCommandsTest extends CommandTest {
         assertThat(fails("scope delete " + scope))
                 .contains("not empty", "headrace stream list " + scope, "--recursive");
         ok("scope delete --recursive " + scope);
-        assertThat(fails("scope delete " + scope)).contains("there is no scope " + scope, "headrace scope list");
+        assertThat(fails("scope delete " + scope))
+                .contains("scope " + scope + " does not exist", "headrace scope list");
     }
 
     @Test
@@ -73,7 +74,7 @@ final class StreamCommandsTest extends CommandTest {
         JsonObject described =
                 ok("stream describe --measure 0s -o json " + stream).json();
         assertThat(described.getString("scaling"))
-                .isEqualTo("1000 events/s in a segment, split into 2, at least 3 segments");
+                .isEqualTo("1000 events/s per segment, scale factor 2, at least 3 segments");
         assertThat(described.getString("retention")).isEqualTo("10.0 GB, at most 20.0 GB");
         assertThat(described.getInteger("timestampAggregationTimeout")).isEqualTo(300_000);
         assertThat(described.getJsonArray("tags")).containsExactly("x");
@@ -85,8 +86,8 @@ final class StreamCommandsTest extends CommandTest {
         assertThat(fails("stream scaling " + stream + "x")).contains("there is no stream");
         assertThat(isMisused("stream update " + stream)).contains("--retention 7d");
         assertThat(isMisused("stream create " + scope + "/b --segments 1 --rate-events 3"))
-                .contains("give one of");
-        assertThat(isMisused("stream create " + scope + "/b --retention 7x")).contains("no time such as", "7d");
+                .contains("mutually exclusive");
+        assertThat(isMisused("stream create " + scope + "/b --retention 7x")).contains("invalid duration", "7d");
     }
 
     @Test
@@ -130,7 +131,7 @@ final class StreamCommandsTest extends CommandTest {
                 .contains("no segment " + stream + "/0.#epoch.0 any more", "deleted already", "use a later one");
         assertThat(fails("stream delete " + stream)).contains("not sealed", "headrace stream seal " + stream);
         ok("stream seal " + stream);
-        assertThat(message(run("four\n", "write", stream), 1)).contains("sealed", "takes no more data");
+        assertThat(message(run("four\n", "write", stream), 1)).contains("sealed", "is read-only");
         assertThat(ok("read " + stream).out()).isEqualTo("three\n");
         assertThat(ok("tail --from earliest " + stream).out()).isEqualTo("three\n");
         assertThat(ok("tail " + stream).out()).isEmpty();
@@ -138,10 +139,10 @@ final class StreamCommandsTest extends CommandTest {
         assertThat(ok("read " + stream + " --from " + cut + " --to " + end).out())
                 .isEqualTo("three\n");
         ok("stream delete " + stream);
-        assertThat(fails("stream delete " + stream)).contains("there is no stream " + stream);
+        assertThat(fails("stream delete " + stream)).contains("stream " + stream + " does not exist");
     }
 
-    /** No writer of the command line notes times: the server knows when the events came. */
+    /** CLI writers do not report timestamps, so positions are based on the server's receive time. */
     @Test
     void aTimeIsAPlaceInEachStream() {
         String stream = stream("a", 2, "one", "two");
@@ -152,15 +153,16 @@ final class StreamCommandsTest extends CommandTest {
         assertThat(ok("read " + stream + " --from " + future).out()).isEmpty();
         Instant before = Instant.now().truncatedTo(ChronoUnit.SECONDS).minusSeconds(600);
         String kept = ok("stream truncate " + stream + " --before " + past).out();
-        assertThat(kept).contains("the oldest event that is left came at ");
-        assertThat(Instant.parse(kept.strip().replaceFirst(".* came at ", ""))).isAfter(before);
+        assertThat(kept).contains("the oldest remaining event was received at ");
+        assertThat(Instant.parse(kept.strip().replaceFirst(".* received at ", "")))
+                .isAfter(before);
         assertThat(ok("read " + stream).out().lines()).hasSize(2);
         assertThat(ok("stream truncate " + stream + " --before " + future).out())
-                .contains("nothing is left");
+                .contains("the stream is now empty");
         assertThat(ok("read " + stream).out()).isEmpty();
     }
 
-    /** They would fit: the segments of both have the same numbers. */
+    /** The cuts would otherwise be accepted because both streams have the same segment IDs. */
     @Test
     void cutsOfOtherStreamsAreRefused() {
         String stream = stream("a", 1, "one", "two");
@@ -204,10 +206,10 @@ final class StreamCommandsTest extends CommandTest {
         }
         String some = lines.get(0) + "\n\n" + lines.get(1) + "\n{\"n\":1}\n" + lines.get(2) + "\n";
         assertThat(message(run(some, "write", stream, "--key-field", "user.id"), 1))
-                .contains("line 4 of standard input has no field user.id: {\"n\":1}; before that, 2 events written to");
+                .contains("line 4 of standard input has no field user.id: {\"n\":1}; 2 events already written to");
         assertThat(ok("read " + stream).jsonLines()).hasSize(3_002);
         assertThat(run("one\n", "write", stream).out()).isEqualTo("1 event written to " + stream + "\n");
-        assertThat(message(run("", "write", stream, data + "/none"), 1)).contains("there is no such file");
+        assertThat(message(run("", "write", stream, data + "/none"), 1)).contains("no such file or directory");
         ok("", "write", stream);
         assertThat(message(run("", "write", stream + "x"), 1)).contains("there is no stream");
     }
@@ -257,7 +259,7 @@ final class StreamCommandsTest extends CommandTest {
         assertThat(isMisused("transaction begin " + stream + " --lease 1s")).contains("a lease must be");
     }
 
-    /** The end of a transaction is decided first, and comes a moment later. */
+    /** Waits until no transaction is open. Commits and aborts complete asynchronously. */
     private static void awaitEnded(String stream) {
         try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
             client.transactions(StreamName.of(stream))
@@ -314,7 +316,8 @@ final class StreamCommandsTest extends CommandTest {
             assertThat(fails("transaction " + command + " " + scope + "/wrods"))
                     .contains("did you mean " + stream + "?");
         }
-        assertThat(fails("read " + scope + "x/words")).contains("there is no scope", "did you mean " + scope + "?");
+        assertThat(fails("read " + scope + "x/words"))
+                .contains("scope " + scope + "x does not exist", "did you mean " + scope + "?");
         assertThat(isMisused("read words")).contains("is not of the form scope/stream");
         assertThat(isMisused("stream descibe " + stream)).contains("did you mean", "describe");
         assertThat(isMisused("scope list --controller here")).contains("HOST:PORT");
@@ -331,12 +334,12 @@ final class StreamCommandsTest extends CommandTest {
         assertThat(isMisused("stream create --retention 9GB --retention-max 1GB " + other))
                 .contains("must not be less");
         assertThat(isMisused("read --from cut:x " + stream)).contains("as it was printed");
-        assertThat(isMisused("write --key ( " + stream)).contains("no regular expression: Unclosed group");
+        assertThat(isMisused("write --key ( " + stream)).contains("not a valid regular expression: Unclosed group");
         assertThat(isMisused("transaction status " + stream + " x")).contains("headrace transaction begin");
         environment.put("HEADRACE_CONTEX", "there");
         assertThat(ok("scope list").err()).containsOnlyOnce("did you mean HEADRACE_CONTEXT?");
         environment.put("HEADRACE_CONTROLLER", "127.0.0.1:" + freePort());
-        assertThat(fails("scope list")).contains("no server answers at", "headrace standalone", "--controller");
+        assertThat(fails("scope list")).contains("cannot connect to", "headrace standalone", "--controller");
     }
 
     @Test

@@ -184,7 +184,7 @@ final class AdministrationTest extends ClientTest {
         }
     }
 
-    /** As one whose process has been stopped: connections are made, and nothing comes. */
+    /** Simulates a suspended process, which accepts connections but never responds. */
     @Test
     void aControllerThatDoesNotAnswerIsPassedOver() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {

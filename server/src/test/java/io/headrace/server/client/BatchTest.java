@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 final class BatchTest extends ClientTest {
 
-    /** Bytes that each of the events has in its segment. */
+    /** The stored size of each test event, in bytes. */
     private static final long STORED = 9;
 
     private EventReader<String> reader(StreamName stream) {
@@ -43,7 +43,10 @@ final class BatchTest extends ClientTest {
                 .blockingGet();
     }
 
-    /** "1" and "2" in the first of one segment, "3" and "4" in the two that follow it, "5" in the last. */
+    /**
+     * Creates a stream with events "1" and "2" in the initial segment, "3" and "4" in its two successors, and "5" in
+     * the final segment.
+     */
     private StreamName threeEpochs() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
@@ -96,7 +99,7 @@ final class BatchTest extends ClientTest {
         assertThat(read(reader(stream).from(ReadFrom.cut(behind)))).doesNotContain("1", "2");
     }
 
-    /** So a part may begin and end there. */
+    /** The resulting offsets are valid range boundaries. */
     @Test
     void eventsAreFoundNearAnyOffset() {
         StreamName stream = stream("a", 1);

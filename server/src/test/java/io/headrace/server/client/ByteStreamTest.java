@@ -51,7 +51,7 @@ final class ByteStreamTest extends ClientTest {
         ByteStreamWriter writer = client.byteWriter(stream);
         ByteStreamReader reader = client.byteReader(stream);
         TestSubscriber<ByteBuffer> waiting = reader.bytes(0).test();
-        // Nobody waits for what comes before the flush, which is in order.
+        // The first writes are not awaited, because the flush completes only after them.
         ByteBuffer from = ByteBuffer.wrap(bytes);
         Flowable<ByteBuffer> rest = Flowable.range(0, 3).map(i -> from.slice(1000 + i * 5_000_000, 5_000_000));
         var first = writer.write(from.slice(0, 999)).test();
@@ -104,7 +104,7 @@ final class ByteStreamTest extends ClientTest {
         slow.cancel();
     }
 
-    /** What RxJava passes on, since it takes it for fatal. */
+    /** Uses an error that RxJava treats as fatal and rethrows. */
     @Test
     void aSubscriberThatThrowsIsTold() {
         StreamName stream = stream("a", 1);

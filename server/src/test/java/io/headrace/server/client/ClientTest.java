@@ -27,9 +27,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A server for all tests of a class, a client and a scope for each. */
+/** Base class that provides one server per test class, and a new client and scope per test. */
 abstract class ClientTest {
-    /** How long what will happen may take, in seconds. */
+    /** The timeout for expected outcomes, in seconds. */
     static final long PATIENCE = 60;
 
     @TempDir
@@ -63,12 +63,12 @@ abstract class ClientTest {
         client.close();
     }
 
-    /** What the server says of its segment store. */
+    /** Returns the segment store section of the health report. */
     static JsonObject store() {
         return new JsonObject(get("/health")).getJsonObject("store");
     }
 
-    /** How many reads the store has answered. */
+    /** Returns the number of reads that the segment store has served. */
     static double reads() {
         String line = get("/metrics")
                 .lines()
@@ -78,7 +78,7 @@ abstract class ClientTest {
         return Double.parseDouble(line.substring(line.lastIndexOf(' ')));
     }
 
-    /** A page of the server's HTTP port. */
+    /** Sends an HTTP GET request to the server and returns the response body. */
     private static String get(String path) {
         try {
             return HttpClient.newHttpClient()
@@ -91,7 +91,7 @@ abstract class ClientTest {
         }
     }
 
-    /** Everything that is in a stream now. */
+    /** Reads all events up to the current tail. */
     <T> List<T> readAll(StreamName stream, Serializer<T> serializer) {
         return client.reader(stream, serializer)
                 .until(admin.tail(stream).blockingGet())
@@ -106,9 +106,9 @@ abstract class ClientTest {
     }
 
     /**
-     * Checks that each of the events {@code key/0}, {@code key/1} and so on is there once, in the order of its key.
+     * Asserts that the events {@code key/0}, {@code key/1} and so on each appear exactly once, in order for each key.
      *
-     * @param keys an event's key is its number modulo this
+     * @param keys the number of keys; an event's key is its number modulo this value
      */
     static void assertOrder(List<String> events, int keys, int count) {
         Map<String, Integer> next = new HashMap<>();
@@ -116,13 +116,15 @@ abstract class ClientTest {
             int slash = event.indexOf('/');
             String key = event.substring(0, slash);
             int number = Integer.parseInt(event.substring(slash + 1));
-            assertThat(number).as("of key %s", key).isEqualTo(next.getOrDefault(key, Integer.parseInt(key)));
+            assertThat(number)
+                    .as("next event number for key %s", key)
+                    .isEqualTo(next.getOrDefault(key, Integer.parseInt(key)));
             next.put(key, number + keys);
         }
         assertThat(events).hasSize(count);
     }
 
-    /** A new stream of the test's scope. */
+    /** Creates a stream in the test's scope. */
     StreamName stream(String name, int segments) {
         StreamName stream = new StreamName(scope, name);
         admin.createStream(stream, StreamConfiguration.fixed(segments))

@@ -22,16 +22,16 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Stands between clients and a port of the server, at the same port of another loopback address, and cuts all connections at once
- * after each so many bytes, wherever that is in a command. What was on its way in either direction is lost.
+ * A TCP proxy that resets all connections after a given number of bytes, regardless of command boundaries. In-flight
+ * data is lost in both directions. Listens on the server's port number at a different loopback address.
  */
 final class CuttingProxy implements AutoCloseable {
-    /** Where clients are sent; what is bound to 127.0.0.1 does not take this. */
+    /** The address advertised to clients. It does not conflict with a server bound to 127.0.0.1. */
     static final String HOST = "127.0.0.2";
 
     private static final int PIECE_BYTES = 16 << 10;
 
-    /** No command has this type. */
+    /** A sentinel that matches no command type. */
     private static final int NONE = Integer.MIN_VALUE;
 
     private final ServerSocket listening;
@@ -40,7 +40,7 @@ final class CuttingProxy implements AutoCloseable {
     private final Set<Socket> silent = ConcurrentHashMap.newKeySet();
     private final AtomicLong swallowed = new AtomicLong();
 
-    // Guarded by this object.
+    // Guarded by this.
     private final Random random = new Random(7);
     private int minBytes;
     private int cutsLeft;
@@ -66,7 +66,10 @@ final class CuttingProxy implements AutoCloseable {
         }
     }
 
-    /** Cuts so many times from now on, each time after so many bytes in both directions, or up to twice as many. */
+    /**
+     * Schedules {@code times} disconnects, each after one to two times {@code afterBytes} of traffic, counting both
+     * directions.
+     */
     synchronized void cut(int times, int afterBytes) {
         cutsLeft = times;
         minBytes = afterBytes;
@@ -77,12 +80,15 @@ final class CuttingProxy implements AutoCloseable {
         return cutsLeft;
     }
 
-    /** Cuts once in place of the next command of this type, which has to be a small one among small ones. */
+    /**
+     * Drops the next command of the given type and disconnects. Detection works only if that command and its neighbours
+     * are small.
+     */
     synchronized void lose(int type) {
         lostType = type;
     }
 
-    /** The same, but nobody comes through any more until {@link #mend}. */
+    /** Like {@link #lose}, but also rejects new connections until {@link #mend} is called. */
     synchronized void loseAll(int fromType) {
         lostType = fromType;
         staysCut = true;
@@ -93,14 +99,14 @@ final class CuttingProxy implements AutoCloseable {
         isCut = false;
     }
 
-    /** The connections that are open now stay open and pass nothing on any more, as if the other machine were gone. */
+    /** Discards all traffic on the current connections without closing them, simulating an unreachable host. */
     void silence() {
         synchronized (open) {
             silent.addAll(open);
         }
     }
 
-    /** How many bytes silent connections have not passed on. */
+    /** Returns the number of bytes discarded on blackholed connections. */
     long swallowedBytes() {
         return swallowed.get();
     }
@@ -123,7 +129,7 @@ final class CuttingProxy implements AutoCloseable {
                 connect(listening.accept());
             }
         } catch (IOException e) {
-            // Closed.
+            // The proxy was closed.
         }
     }
 
@@ -139,7 +145,7 @@ final class CuttingProxy implements AutoCloseable {
             threads.execute(() -> copy(client, server));
             threads.execute(() -> copy(server, client));
         } catch (IOException e) {
-            // The server is down; the client tries again.
+            // The server is down; the client will retry.
             abort(client);
         }
     }
@@ -161,13 +167,13 @@ final class CuttingProxy implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            // Cut, or closed by the other side.
+            // Reset by the proxy or closed by the peer.
         }
         abort(from);
         abort(to);
     }
 
-    /** How many of these bytes may pass; fewer than all if it is time to cut. */
+    /** Returns the number of bytes to forward. A result less than {@code bytes} triggers a disconnect. */
     private synchronized int take(byte[] piece, int bytes) {
         if (lostType != NONE && has(lostType, ByteBuffer.wrap(piece, 0, bytes))) {
             lostType = NONE;
@@ -210,13 +216,13 @@ final class CuttingProxy implements AutoCloseable {
         all.forEach(CuttingProxy::abort);
     }
 
-    /** Closes so that neither side gets what was not delivered. */
+    /** Resets the connection, discarding undelivered data. */
     private static void abort(Socket socket) {
         try {
             socket.setSoLinger(true, 0);
             socket.close();
         } catch (IOException e) {
-            // It was closed.
+            // Already closed.
         }
     }
 

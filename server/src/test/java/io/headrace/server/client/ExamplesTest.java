@@ -31,7 +31,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The examples that the client's Javadoc prints stand in this file too, and so are compiled. */
+/** Verifies that the client's Javadoc examples compile by requiring a copy of each in this file. */
 final class ExamplesTest {
     private static final Path API = Path.of("..", "client-reactive", "src", "main", "java", "io", "headrace", "client");
     private static final Path THIS =

@@ -36,7 +36,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** What a client may take from a server, and from the process that it is in. */
+/** Tests the client's limits on network traffic, memory, threads and connections. */
 final class FlowControlTest extends ClientTest {
     private static final int EVENT_BYTES = 1000;
     private static final int STORED_BYTES = EVENT_BYTES + 8;
@@ -50,7 +50,7 @@ final class FlowControlTest extends ClientTest {
                 .with(ReaderOptions.defaults().withMaxBytesAhead(bytesAhead))
                 .events()
                 .test(10);
-        // 50 MB go by while the subscriber takes ten events.
+        // Write 50 MB while the subscriber requests only ten events.
         client.writer(stream, Serializers.bytes())
                 .writeAll(Flowable.range(0, 50_000).map(i -> new byte[EVENT_BYTES]))
                 .blockingAwait();
@@ -117,12 +117,12 @@ final class FlowControlTest extends ClientTest {
         int read = events / eventsForOneRead;
         Received.await(slow, read);
         assertThat(slow.values().size()).isGreaterThanOrEqualTo(read);
-        // The server is in this process, too: 200 MB went through both.
+        // The heap includes the in-process server; both sides have handled 200 MB.
         assertThat(liveHeapBytes() - before).isLessThan(20L << 20);
         slow.cancel();
     }
 
-    /** As many events as can be, and one of all that were asked for for each so many. */
+    /** Writes events at full speed, requesting one event for every {@code eventsForOneRead} written. */
     private static void writeFullSpeed(
             EventWriter<byte[]> writer, TestSubscriber<Event<byte[]>> slow, int events, int eventsForOneRead) {
         writer.writeAll(Flowable.range(1, events).map(i -> {
@@ -145,7 +145,7 @@ final class FlowControlTest extends ClientTest {
         StreamName stream = stream("a", 1);
         int readers = 1000;
         AtomicInteger received = new AtomicInteger();
-        // Everything that is made once is there after the first.
+        // The first reader initializes all shared resources.
         var first = client.reader(stream, Serializers.utf8())
                 .from(ReadFrom.latest())
                 .events()
@@ -165,13 +165,13 @@ final class FlowControlTest extends ClientTest {
                 .blockingAwait();
         eventually(() -> received.get() == readers);
         assertThat(clientThreads()).isEqualTo(threads);
-        // Two for each event loop of the client: one for appends, one for all else.
+        // Two per client event loop: one for appends and one for other requests.
         assertThat(store().getInteger("connections")).isLessThanOrEqualTo(2 * 2);
         reading.dispose();
         first.cancel();
     }
 
-    /** A server that lets writers wait does not read what comes over the connection of one, requests of readers included. */
+    /** A server throttles a writer by pausing its connection, which would also stall reads on that connection. */
     @Test
     void nothingIsReadOverAConnectionThatTablesAreChangedOver() {
         TableName name = new TableName(scope, "t");
@@ -204,7 +204,7 @@ final class FlowControlTest extends ClientTest {
         });
     }
 
-    /** The connection for appends is replaced after 2,000 writers, and closed when none of them uses it. */
+    /** The append connection is replaced after 2,000 writers and closed once none of them uses it. */
     private void assertKeepsNoConnection(
             BiFunction<HeadraceClient, StreamName, Function<String, Completable>> newWriter) {
         StreamName stream = stream("a", 1);
@@ -260,7 +260,7 @@ final class FlowControlTest extends ClientTest {
         eventually(() -> clientThreads() <= threads);
     }
 
-    /** Event loops of all clients and servers of this process. */
+    /** Counts the event loop threads of all clients and servers in this process. */
     private static int clientThreads() {
         return (int) Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread.getName().startsWith("vert.x-eventloop"))

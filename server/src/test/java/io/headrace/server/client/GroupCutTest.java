@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Groups that begin and end at cuts, also such as name only some of the segments. */
+/** Tests reader groups with start and end cuts, including cuts that cover only part of the key space. */
 final class GroupCutTest extends GroupTestBase {
 
     @Test
@@ -45,7 +45,7 @@ final class GroupCutTest extends GroupTestBase {
                         IntStream.range(20, 40).mapToObj(i -> event(i)).toList());
     }
 
-    /** The end may have been overtaken by a truncation. */
+    /** Truncation can move the start position past the end cut. */
     @Test
     void aGroupThatBeginsAtOrBehindItsEndIsAtItsEnd() {
         StreamName stream = stream("a", 1);
@@ -71,7 +71,7 @@ final class GroupCutTest extends GroupTestBase {
         write(stream, 100, 100);
         StreamCut tail = admin.tail(stream).blockingGet();
         admin.sealStream(stream).blockingAwait();
-        // What a checkpoint has while the first segment is complete and the second is not.
+        // The cut of a checkpoint taken when only the first segment is fully read.
         StreamCut cut = new StreamCut(stream, Map.of(1L, 0L));
         make("g", fast(stream).from(Map.of(stream, cut)));
         make("bounded", fast(stream).withStream(stream, new Bounds(Optional.of(cut), Optional.of(tail))));
@@ -82,7 +82,10 @@ final class GroupCutTest extends GroupTestBase {
         }
     }
 
-    /** Where a reader is that has read the first of two segments, and begun the successor that waits for that one alone. */
+    /**
+     * Starts from the position of a reader that has finished the first of two segments and started the successor that
+     * depends only on that segment.
+     */
     @Test
     void aGroupBeginsInTheMiddleOfAScaling() {
         StreamName stream = stream("a", 2);
@@ -97,7 +100,7 @@ final class GroupCutTest extends GroupTestBase {
         List<String> expected = all(client.reader(stream, Serializers.utf8()).from(ReadFrom.cut(cut)));
         make("g", fast(stream).from(Map.of(stream, cut)));
         make("late", fast(stream).from(Map.of(stream, cut)));
-        // Somebody reads the successor to its end before anybody looks at what it took over from.
+        // Simulate a reader that completes the successor before any reader has examined its predecessor.
         String segment = SegmentName.of(scope, "a", begun).qualified();
         client.revisionedStream(new StreamName(scope, Names.readerGroupStream("late")), Serializers.bytes())
                 .write(StateFrames.changes(Stream.of(
@@ -113,7 +116,10 @@ final class GroupCutTest extends GroupTestBase {
         }
     }
 
-    /** When the first of two segments was complete and one of its successors begun, while another one waited for the second. */
+    /**
+     * At the end cut, the first of two segments is complete and one successor has been started, while another still
+     * depends on the second segment.
+     */
     @Test
     void aGroupEndsInTheMiddleOfAScaling() {
         StreamName stream = stream("a", 2);
@@ -143,7 +149,7 @@ final class GroupCutTest extends GroupTestBase {
                         IntStream.range(0, 100).mapToObj(i -> event(i)).toList());
     }
 
-    /** What a group reads until it ends. */
+    /** Reads from a group until it completes. */
     private List<String> all(String group) {
         return read(groups.group(group), "r")
                 .awaitDone(PATIENCE, TimeUnit.SECONDS)
@@ -151,7 +157,7 @@ final class GroupCutTest extends GroupTestBase {
                 .values();
     }
 
-    /** The same without a group. */
+    /** Reads from a standalone reader until it completes. */
     private static List<String> all(EventReader<String> reader) {
         return reader.events()
                 .map(Event::value)
@@ -160,7 +166,7 @@ final class GroupCutTest extends GroupTestBase {
                 .blockingGet();
     }
 
-    /** A stream that was to have two segments at least. */
+    /** Merges all segments into one, after lowering the stream's minimum segment count. */
     private void merge(StreamName stream) {
         admin.updateStream(stream, StreamConfiguration.fixed(1)).blockingAwait();
         scale(stream, new KeyRange(0, 1));

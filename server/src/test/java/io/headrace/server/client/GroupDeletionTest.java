@@ -25,7 +25,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Groups that are behind what was deleted: they go on, and their lag is what the next reader gets. */
+/**
+ * Tests that reader groups recover when unread data is deleted, and that the reported lag matches the data that the
+ * next reader receives.
+ */
 final class GroupDeletionTest extends GroupTestBase {
 
     private static StreamLag lag(ReaderGroup group, StreamName stream) {
@@ -42,7 +45,7 @@ final class GroupDeletionTest extends GroupTestBase {
                 .getError());
     }
 
-    /** The next events, read by a reader that leaves behind them. */
+    /** Reads the next events with a reader that then leaves the group. */
     private static List<String> next(ReaderGroup group, int count) {
         List<String> events = group.reader("r", Serializers.utf8())
                 .events()
@@ -107,7 +110,7 @@ final class GroupDeletionTest extends GroupTestBase {
         assertThat(next(group, 2)).containsExactly(event(20), event(21));
     }
 
-    /** The group has missed nothing of the former one. */
+    /** No error is expected, because the group read all events of the previous stream. */
     @Test
     void aStreamThatWasReadToItsEndAndCreatedAgainIsReadAtOnce() {
         StreamName stream = stream("a", 1);
@@ -158,7 +161,7 @@ final class GroupDeletionTest extends GroupTestBase {
         delete(stream);
         for (int i = 0; i < 3; i++) {
             assertThat(failure(group))
-                    .as("there is nothing left, for good")
+                    .as("fails permanently once all streams are deleted")
                     .isInstanceOf(NotFoundException.class)
                     .hasMessageContaining(stream + ", " + other + " were deleted");
         }
@@ -195,14 +198,14 @@ final class GroupDeletionTest extends GroupTestBase {
         await(group.readers(), readers -> readers.isEmpty());
         assertThat(lag(group, stream).bytes()).isEqualTo(all * 3 / 4);
         assertThat(group.unreadBytes().blockingGet())
-                .as("by the last checkpoint")
+                .as("unread bytes after the last checkpoint")
                 .isEqualTo(all * 3 / 4);
         assertThat(group.confirmedCuts().blockingGet())
                 .isEqualTo(group.lastKnownCuts().blockingGet());
         assertThat(next(group, 3)).containsExactly(event(1), event(2), event(3));
     }
 
-    /** A consumer that runs for a moment now and then would otherwise keep its data from being deleted for ever. */
+    /** Otherwise, a consumer that only ever runs briefly would block retention indefinitely. */
     @Test
     void theLastReaderToLeavePassesACheckpoint() {
         StreamName stream = stream("a", 1);

@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 
-/** What tests of reader groups have in common. */
+/** Base class for reader group tests. */
 abstract class GroupTestBase extends ClientTest {
     protected ReaderGroups groups;
 
@@ -100,7 +100,7 @@ abstract class GroupTestBase extends ClientTest {
         admin.scale(stream, ids, List.of(ranges)).blockingAwait();
     }
 
-    /** Each event was read once, by one reader, and those of a key in their order. */
+    /** Asserts that each event was read exactly once across all readers, in order for each key. */
     @SafeVarargs
     protected static void assertEach(int count, List<String>... parts) {
         List<String> all = new ArrayList<>();

@@ -14,8 +14,8 @@ import java.net.URI;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Stands between clients and the control face. Calls of one method are done, and their answers lost until it is healed; or the
- * server seems not to know that method.
+ * A proxy for the controller listener that injects faults into one gRPC method. It either forwards calls and drops
+ * their responses until healed, or makes the method appear unimplemented.
  */
 final class LossyController implements AutoCloseable {
     private final Vertx vertx = Vertx.vertx();
@@ -44,7 +44,7 @@ final class LossyController implements AutoCloseable {
         return new LossyController(controller, method, false);
     }
 
-    /** A server of an earlier version, which does not know the method. */
+    /** Simulates an older server that does not implement the method. */
     static LossyController without(URI controller, String method) {
         return new LossyController(controller, method, true);
     }
@@ -53,12 +53,12 @@ final class LossyController implements AutoCloseable {
         return URI.create("tcp://127.0.0.1:" + listening.actualPort());
     }
 
-    /** How many answers were lost. */
+    /** Returns the number of dropped responses. */
     int lost() {
         return lost.get();
     }
 
-    /** Loses nothing from now on. */
+    /** Stops dropping responses. */
     void heal() {
         isHealed = true;
     }

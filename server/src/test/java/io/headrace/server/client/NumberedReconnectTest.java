@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Connections are cut, writers are lost in the middle, and the server is started again: each event is stored once. */
+/** Verifies exactly-once writes across disconnects, writer crashes and a server restart. */
 @Timeout(300)
 final class NumberedReconnectTest {
     private static final int KEYS = 5;
@@ -33,7 +33,9 @@ final class NumberedReconnectTest {
         return (sequence - 1) % KEYS + "/" + (sequence - 1) + "-".repeat(300);
     }
 
-    /** Writes all events from one number on; returns when some of them are durable and others are under way. */
+    /**
+     * Writes events starting at a sequence number, and returns while some are durable and others are still in flight.
+     */
     private static void write(NumberedWriter<String> writer, long from) {
         Flowable.rangeLong(from, EVENTS - from + 1)
                 .concatMapEager(
@@ -67,7 +69,7 @@ final class NumberedReconnectTest {
                     long found = writer.last().blockingGet();
                     assertThat(found).isGreaterThanOrEqualTo(last);
                     last = found;
-                    // Some are written again.
+                    // Resend some events that are already stored.
                     write(writer, Math.max(1, last - 50));
                 }
                 if (!isRestarted && last >= EVENTS / 2) {

@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Events with numbers are stored once, whoever writes them again. */
+/** Tests deduplication by sequence number across writers. */
 final class NumberedWriterTest extends ClientTest {
     private static final int KEYS = 7;
 
@@ -46,7 +46,7 @@ final class NumberedWriterTest extends ClientTest {
                 stream, producer, Serializers.utf8(), WriterOptions.defaults().withDeadline(deadline));
     }
 
-    /** Writes events as a program that ends before it has noted that they are stored. */
+    /** Writes events and simulates a crash before the writer records its progress. */
     private void writeAndCrash(StreamName stream, String producer, int from, int to) {
         write(writer(stream, producer, Duration.ofHours(1)), from, to);
     }
@@ -59,7 +59,7 @@ final class NumberedWriterTest extends ClientTest {
         return writer.write(sequence, event(sequence).substring(0, 1), event(sequence));
     }
 
-    /** Writes events from one number to another; says of each whether it was new. */
+    /** Writes an inclusive range of sequence numbers and returns whether each event was new. */
     private static List<Boolean> write(NumberedWriter<String> writer, int from, int to) {
         return Flowable.rangeLong(from, to - from + 1)
                 .concatMapEager(sequence -> write(writer, sequence).toFlowable(), to, 1)
@@ -85,7 +85,7 @@ final class NumberedWriterTest extends ClientTest {
         assertThat(second.last().blockingGet()).isEqualTo(50);
         assertThat(write(second, 31, 50)).doesNotContain(true);
         assertThat(write(second, 41, 70).subList(10, 30)).doesNotContain(false);
-        // Another producer has numbers of its own.
+        // Sequence numbers are tracked per producer.
         assertThat(writer(stream, "q").write(1, "k", "other").blockingGet()).isTrue();
         List<String> all = new ArrayList<>(readAll(stream));
         assertThat(all.remove("other")).isTrue();
@@ -171,7 +171,7 @@ final class NumberedWriterTest extends ClientTest {
         Flowable.range(0, 8)
                 .flatMapCompletable(number -> {
                     NumberedWriter<String> writer = writer(stream, "p");
-                    // Each goes on until another one has taken over.
+                    // Each writer continues until it is fenced.
                     return Flowable.rangeLong(1, 200)
                             .concatMapEager(sequence -> write(writer, sequence).toFlowable(), 50, 1)
                             .ignoreElements()
@@ -197,7 +197,7 @@ final class NumberedWriterTest extends ClientTest {
             assertThat(writing.blockingGet()).hasSize(100).doesNotContain(false);
         }
         split(stream);
-        // Whoever comes now finds it in segments that take nothing any more.
+        // A new writer must recover the sequence number from sealed segments.
         assertThat(write(writer(stream, "p"), 301, 410).subList(0, 100)).doesNotContain(true);
         assertOrder(readAll(stream), KEYS, 410);
     }
@@ -215,11 +215,11 @@ final class NumberedWriterTest extends ClientTest {
         NumberedWriter<String> next = writer(stream, "p");
         assertThat(next.last().blockingGet()).isEqualTo(20);
         assertThat(write(next, 20, 21)).containsExactly(false, true);
-        // What was never closed is not guessed.
+        // The unclosed writer's sequence number cannot be recovered, so the lookup must fail.
         assertThatThrownBy(() -> writer(stream, "q").last().blockingGet()).isInstanceOf(TruncatedException.class);
     }
 
-    /** A key in one half of the key space. */
+    /** Returns a routing key that hashes to the upper or lower half of the key space. */
     private static String key(boolean isUpper) {
         return IntStream.iterate(0, i -> i + 1)
                 .mapToObj(Integer::toString)
@@ -228,13 +228,13 @@ final class NumberedWriterTest extends ClientTest {
                 .orElseThrow();
     }
 
-    /** Replaces the upper one of two segments. */
+    /** Splits the upper of the two segments. */
     private void splitUpper(StreamName stream) {
         admin.scale(stream, Set.of(1L), List.of(new KeyRange(0.5, 0.75), new KeyRange(0.75, 1)))
                 .blockingAwait();
     }
 
-    /** The same, and deletes all that was written. */
+    /** Splits the upper segment and truncates the stream at its tail. */
     private void deleteUpper(StreamName stream) {
         splitUpper(stream);
         admin.truncate(admin.tail(stream).blockingGet()).blockingAwait();
@@ -287,7 +287,7 @@ final class NumberedWriterTest extends ClientTest {
         while (System.nanoTime() < endNanos) {
             assertThat(writer.write(++last, key(false), "x").blockingGet()).isTrue();
         }
-        // As after a crash: it was not closed.
+        // The previous writer was not closed, which simulates a crash.
         assertThat(writer(stream, "p").last().blockingGet()).isEqualTo(last);
     }
 
@@ -300,7 +300,7 @@ final class NumberedWriterTest extends ClientTest {
                 .ignoreElements()
                 .blockingAwait();
         deleteUpper(stream);
-        // Whoever looks takes over, and the former writer notes nothing any more: so each is looked at once.
+        // Query each producer only once: last() fences the previous writer, which then stops recording its progress.
         AtomicInteger looked = new AtomicInteger();
         eventually(() -> writer(stream, "p" + looked.getAndIncrement())
                         .last()
@@ -309,7 +309,7 @@ final class NumberedWriterTest extends ClientTest {
                 == 1);
     }
 
-    /** They share a connection, by which a store tells writers apart. */
+    /** Both writers share a connection, so the segment store cannot distinguish them by connection. */
     @Test
     void aWriterTakesOverFromOneOfTheSameLoop() {
         StreamName stream = stream("a", 1);

@@ -40,7 +40,7 @@ final class PreparedTransactionTest extends ClientTest {
         return transaction.id();
     }
 
-    /** With a lease of ten seconds, which nobody renews. */
+    /** The transactions have a ten-second lease that is not renewed. */
     @Test
     void theyWaitForTheirOwner() {
         StreamName stream = stream("a", 2);
@@ -101,7 +101,7 @@ final class PreparedTransactionTest extends ClientTest {
         eventually(() -> readAll(stream).equals(List.of("1")));
     }
 
-    /** The client gives up, and the program begins again with other transactions, which have the same events. */
+    /** The commit times out, and the application retries with a new transaction that contains the same events. */
     @Test
     void nothingIsCommittedTwiceIfTheAnswerIsLost() {
         StreamName stream = stream("a", 1);
@@ -142,7 +142,7 @@ final class PreparedTransactionTest extends ClientTest {
         admin.sealStream(stream).blockingAwait();
     }
 
-    /** Programs fall back to leases. */
+    /** Applications rely on this error to fall back to leases. */
     @Test
     void aServerThatCannotPrepareSaysSo() {
         StreamName stream = stream("a", 1);

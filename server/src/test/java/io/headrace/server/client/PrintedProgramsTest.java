@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The programs that the documentation prints, with the output that it prints. */
+/** Verifies that the example programs and their output match the documentation. */
 final class PrintedProgramsTest extends ClientTest {
     private static final Path ROOT = Path.of("..");
     private static final Path CLIENTS = ROOT.resolve("docs/guides/clients.md");
@@ -49,7 +49,7 @@ final class PrintedProgramsTest extends ClientTest {
                 .contains(session("WriteAndRead", run(example, "WriteAndRead")));
     }
 
-    /** It needs the published client to run. */
+    /** Compares only the source, because running the tour requires the Pravega client. */
     @Test
     void theTourIsPrintedAsItIs() throws IOException {
         String tour = Files.readString(ROOT.resolve("client-reactive/examples/tour/Tour.java"));
@@ -58,8 +58,8 @@ final class PrintedProgramsTest extends ClientTest {
     }
 
     private static String session(String name, String output) {
-        return "```\n$ java -cp \"server/target/headrace/lib/*\" client-reactive/examples/reactive/" + name + ".java\n" + output
-                + "```\n";
+        return "```\n$ java -cp \"server/target/headrace/lib/*\" client-reactive/examples/reactive/" + name + ".java\n"
+                + output + "```\n";
     }
 
     private String run(Path source, String name) throws Exception {

@@ -32,16 +32,16 @@ import org.reactivestreams.tck.TestEnvironment;
 import org.testng.SkipException;
 import org.testng.annotations.Test;
 
-/** The rules of reactive streams, as their authors test them, for all that the client publishes. */
+/** Runs the Reactive Streams TCK against the client's publishers. */
 final class PublisherRulesTest extends ClientTest {
     private static final long TIMEOUT_MILLIS = 10_000;
     private static final long QUIET_MILLIS = 100;
-    /** A reader of a group forgets its subscriber when it has left the group, which takes a write. */
+    /** A group reader drops its subscriber reference only after leaving the group, which requires a write. */
     private static final long FORGETTING_MILLIS = 1_000;
 
     private static final long MAX_ELEMENTS = 1000;
 
-    /** What was made to be published, by the number of its elements. */
+    /** Cached streams and tables, keyed by element count. */
     private final Map<Long, Object> made = new HashMap<>();
 
     private int lastGroup;
@@ -67,7 +67,7 @@ final class PublisherRulesTest extends ClientTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> bytes() {
+    Stream<DynamicTest> verifiesBytePublisher() {
         return rules(
                         elements -> client.byteReader(bytes(elements))
                                 .withBufferBytes(1)
@@ -86,11 +86,11 @@ final class PublisherRulesTest extends ClientTest {
                                 .group("absent")
                                 .reader("r", Serializers.utf8())
                                 .events())
-                // A reader of a group has one subscription at a time.
+                // A group reader supports only one subscription at a time.
                 .filter(rule -> !isLengthy(rule) && !rule.getDisplayName().contains("_spec111_"));
     }
 
-    /** A new group, because what one reader has read no other gets. */
+    /** Creates a new group for each publisher, because a group delivers each event only once. */
     private ReaderGroup group(StreamName stream) {
         ReaderGroups groups = client.readerGroups(scope);
         String name = "group-" + lastGroup++;
@@ -98,7 +98,10 @@ final class PublisherRulesTest extends ClientTest {
         return groups.group(name);
     }
 
-    /** Those about requests for nothing wait their whole time; RxJava stands in between and checks them, here as there. */
+    /**
+     * Identifies the tests for non-positive requests, which always wait for the full timeout. RxJava enforces this rule
+     * identically for all publishers.
+     */
     private static boolean isLengthy(DynamicTest rule) {
         return rule.getDisplayName().contains("_spec309_");
     }
@@ -106,7 +109,7 @@ final class PublisherRulesTest extends ClientTest {
     private <T> Stream<DynamicTest> rules(LongFunction<Publisher<T>> publisher, Supplier<Publisher<T>> failed) {
         return Arrays.stream(PublisherVerification.class.getMethods())
                 .filter(method -> method.isAnnotationPresent(Test.class))
-                // Some rules cannot be tested, and two readers need not see segments take the same turns.
+                // Skip untestable rules, and multicast rules because two readers may interleave segments differently.
                 .filter(method -> !method.getName().startsWith("untested_")
                         && !method.getName().contains("_multicast_"))
                 .map(method -> DynamicTest.dynamicTest(

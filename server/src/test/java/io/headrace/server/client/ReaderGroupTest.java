@@ -140,7 +140,7 @@ final class ReaderGroupTest extends GroupTestBase {
         assertThat(one.repeat(4).toList().blockingGet()).containsExactly(event(0), event(1), event(2), event(3));
     }
 
-    /** The fifth event is on its way to a subscriber that does not take it any more. */
+    /** The subscription is cancelled while the fifth event is being delivered. */
     @Test
     void whatIsDroppedWhenAnotherThreadCancelsIsReadByTheNext() {
         StreamName stream = stream("a", 1);
@@ -221,7 +221,7 @@ final class ReaderGroupTest extends GroupTestBase {
         ReaderGroup group = groups.group("g");
         TestSubscriber<String> first = read(group, "r");
         Received.await(first, 10);
-        // The second joins, and takes the same segment, before the first looks at the group again.
+        // The second reader joins and acquires the same segment before the first refreshes the group state.
         group.readerOffline("r").blockingAwait();
         TestSubscriber<String> second = read(group, "r");
         Received.await(second, 10);
@@ -267,7 +267,7 @@ final class ReaderGroupTest extends GroupTestBase {
     @Test
     void aCheckpointWaitsForWhoPassesItAndIsWhereOthersGoOn() {
         StreamName stream = stream("a", 1);
-        // More than are asked for until the reader comes to the checkpoint, however long that takes.
+        // Enough events that the reader cannot exhaust them before it reaches the checkpoint.
         int events = 1_000;
         write(stream, 0, events);
         ReaderGroup group = unattended("g", stream);
@@ -296,7 +296,7 @@ final class ReaderGroupTest extends GroupTestBase {
         assertThat(checkpoint).isEqualTo(new Checkpoint("c", Map.of(stream.toString(), cut)));
         assertThat(Checkpoint.fromBytes(checkpoint.toBytes())).isEqualTo(checkpoint);
         assertThat(group.unreadBytes().blockingGet()).isPositive();
-        // What came after the checkpoint was not passed: others get it again.
+        // Events after the last passed checkpoint are redelivered to other readers.
         reading.cancel();
         await(group.readers(), Set::isEmpty);
         Received.await(read(group, "s"), events - before).assertValueCount(events - before);
@@ -381,7 +381,10 @@ final class ReaderGroupTest extends GroupTestBase {
         assertThatThrownBy(() -> group.resetTo(ofOthers).blockingAwait()).hasMessageContaining("the group reads");
     }
 
-    /** The controller was told, and refuses checkpoints of the group as it was; then the program ended that began it. */
+    /**
+     * Simulates a crash during a reset, after the controller was updated and began rejecting checkpoints for the old
+     * group state.
+     */
     @Test
     void aResetThatStoppedHalfwayIsFinishedByAReader() {
         StreamName stream = stream("a", 1);

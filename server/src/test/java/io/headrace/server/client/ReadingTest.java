@@ -96,7 +96,7 @@ final class ReadingTest extends ClientTest {
         TestSubscriber<String> reading = values(
                         client.reader(stream, Serializers.utf8()).from(ReadFrom.latest()))
                 .test();
-        // The reading begins some time after the subscription: what is read first is what was written after that.
+        // The tail is resolved asynchronously after subscription, so keep writing until the reader receives an event.
         Flowable.rangeLong(0, Long.MAX_VALUE)
                 .concatMapSingle(i -> writer.write("k", "new " + i))
                 .takeWhile(written -> reading.values().isEmpty())
@@ -111,7 +111,7 @@ final class ReadingTest extends ClientTest {
     void nothingComesAfterTheEndOfASealedStream() {
         StreamName stream = stream("a", 2);
         writeKeys(stream, 100, 0);
-        // One of the last segments is of the first epoch.
+        // Leave one segment from the first epoch in the final epoch.
         admin.scale(stream, Set.of(1L), List.of(new KeyRange(0.5, 0.75), new KeyRange(0.75, 1)))
                 .blockingAwait();
         writeKeys(stream, 100, 100);
@@ -180,7 +180,7 @@ final class ReadingTest extends ClientTest {
         writeKeys(stream, 400, 400);
         scale(stream, new KeyRange(0, 0.3), new KeyRange(0.3, 1));
         writeKeys(stream, 400, 800);
-        // Fetching little at a time makes the segments end at different times.
+        // A small read-ahead makes the segments finish at different times.
         List<String> read = values(client.reader(stream, Serializers.utf8())
                         .with(ReaderOptions.defaults().withMaxBytesAhead(1024))
                         .until(admin.tail(stream).blockingGet()))
@@ -190,8 +190,8 @@ final class ReadingTest extends ClientTest {
     }
 
     /**
-     * What a group had when the first of two segments was complete and one of its successors begun, while another one waited for
-     * the second.
+     * Uses a group's cut in which the first of two segments is complete and one successor has been started, while
+     * another still depends on the second segment.
      */
     @Test
     void aReadingMayEndAndBeginInTheMiddleOfAScaling() {
@@ -222,7 +222,7 @@ final class ReadingTest extends ClientTest {
                         .toList()
                         .blockingGet())
                 .containsExactlyInAnyOrderElementsOf(before);
-        // The stream is not sealed: there is no end at which everything would be read that still waits.
+        // The stream is left unsealed, because reaching its end would release any successors that are still blocked.
         TestSubscriber<String> rest =
                 Received.await(values(reader.from(ReadFrom.cut(middle))).test(), after.size());
         assertThat(rest.values()).containsExactlyInAnyOrderElementsOf(after);
@@ -236,7 +236,10 @@ final class ReadingTest extends ClientTest {
         rest.cancel();
     }
 
-    /** What a group had when the first of two segments was complete, and later when one of its successors was, too. */
+    /**
+     * Uses a group's cuts from after it completed the first of two segments, and from after it also completed one of
+     * that segment's successors.
+     */
     @Test
     void aReadingMayBeginAndEndWhileOneSegmentWaitsForAnother() {
         StreamName stream = stream("a", 2);
@@ -317,7 +320,7 @@ final class ReadingTest extends ClientTest {
                 .isInstanceOf(NotFoundException.class);
     }
 
-    /** Whoever has written it, and whatever times were noted. */
+    /** The start position depends on ingestion time, not on the writer or its timestamps. */
     @Test
     void readingFromATimeBeginsWithWhatCameThen() {
         StreamName stream = stream("a", 1);
@@ -328,7 +331,7 @@ final class ReadingTest extends ClientTest {
         Instant came = timeOf(admin.head(stream).blockingGet());
         assertThat(admin.timesOf(admin.tail(stream).blockingGet()).blockingGet())
                 .isEmpty();
-        // The end before the first event that comes in a later second.
+        // Find the tail just before the first event that is received in a later second.
         StreamCut end = Flowable.rangeLong(0, Long.MAX_VALUE)
                 .concatMapSingle(i -> admin.tail(stream)
                         .flatMap(tail -> writer.write("k", "later " + i).map(written -> tail)))
@@ -359,7 +362,7 @@ final class ReadingTest extends ClientTest {
 
     @Test
     void timeWindowsFollowFromWhatWritersNote() {
-        // Also in a stream that is made anew, whose segments have other numbers than those of the former one.
+        // Use a recreated stream, whose segment numbers differ from those of the original.
         admin.sealStream(stream("a", 1)).blockingAwait();
         admin.deleteStream(new StreamName(scope, "a")).ignoreElement().blockingAwait();
         StreamName stream = stream("a", 1);
@@ -367,7 +370,7 @@ final class ReadingTest extends ClientTest {
         EventReader<String> reader = client.reader(stream, Serializers.utf8());
         write(writer, "early");
         Position first = reader.events().blockingFirst().position();
-        // Watermarks come by the clock.
+        // Watermarks are published periodically.
         Flowable.range(1, 1000)
                 .concatMapSingle(i -> writer.noteTime(Instant.ofEpochMilli(i))
                         .andThen(writer.write("k", "later " + i))
@@ -422,7 +425,7 @@ final class ReadingTest extends ClientTest {
                 .isInstanceOf(NotFoundException.class);
     }
 
-    /** They would fit: the segments of both have the same numbers. */
+    /** Both streams have the same segment IDs, so the cuts would otherwise appear valid. */
     @Test
     void cutsOfOtherStreamsAreRefused() {
         StreamName stream = new StreamName(scope, "a");

@@ -46,18 +46,18 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Connections are cut in the middle of whatever is on its way, while the server lives on and knows what it has. */
+/** Tests recovery from connections that are reset mid-transfer while the server keeps running and retains its state. */
 final class ReconnectTest {
     private static final String SCOPE = "scope";
     private static final int CUTS = 12;
 
-    /** More than a block, so that each connection gets something done. */
+    /** Larger than an append block, so that every connection makes progress. */
     private static final int BYTES_BETWEEN_CUTS = 300_000;
 
-    /** Type of the command that answers an append. */
+    /** The wire type of the append response. */
     private static final int DATA_APPENDED = 7;
 
-    /** Type of the command that answers a merge. */
+    /** The wire type of the merge response. */
     private static final int SEGMENTS_MERGED = 59;
 
     @TempDir
@@ -108,7 +108,7 @@ final class ReconnectTest {
         new Random(1).nextBytes(bytes);
         ByteStreamWriter writer = client.byteWriter(stream);
         proxy.cut(CUTS, BYTES_BETWEEN_CUTS);
-        // Pieces that fall together in blocks, and some that are larger than one.
+        // Mix small buffers that are batched into blocks with buffers larger than a block.
         Flowable<ByteBuffer> pieces = Flowable.generate(() -> 0, (at, out) -> {
             int length = Math.min(bytes.length - at, at % 7 == 0 ? 400_000 : 1 + at % 20_011);
             if (length == 0) {
@@ -162,7 +162,7 @@ final class ReconnectTest {
         ClientTest.assertOrder(read, 10, events);
     }
 
-    /** The program that has merged it cannot know that. */
+    /** Without the response, the client has no confirmation that the merge succeeded. */
     @Test
     void aLargeEventIsStoredOnceThoughTheAnswerIsLost() {
         StreamName stream = stream("large", 1);
@@ -176,7 +176,7 @@ final class ReconnectTest {
                 .containsExactly(9_000_008L);
     }
 
-    /** If the successors got it, a reader who was there in time would have it twice. */
+    /** Resending the event to the successors would duplicate it for readers that read it before the deletion. */
     @ParameterizedTest
     @ValueSource(ints = {100, 9_000_000})
     void anEventFailsIfItsAnswerIsLostAndItsSegmentDeleted(int bytes) {
@@ -199,7 +199,10 @@ final class ReconnectTest {
         assertThat(admin.tail(stream).blockingGet()).isEqualTo(behind);
     }
 
-    /** Longer than the deadline, so that the second loss would come too late if the first one still counted. */
+    /**
+     * The disconnects are further apart than the deadline, so the reader would fail if the deadline were not reset
+     * after the first.
+     */
     @Test
     void aReaderThatWaitsForDataMayLoseItsConnectionNowAndThen() {
         StreamName stream = stream("quiet", 1);
@@ -218,7 +221,10 @@ final class ReconnectTest {
         }
     }
 
-    /** It is in the group then, and would keep its name and its share for ever. */
+    /**
+     * The join succeeded on the server, so the reader would otherwise hold its name and its share of segments
+     * indefinitely.
+     */
     @Test
     void whoGivesUpJoiningAGroupLeavesIt() {
         StreamName stream = stream("joined", 1);
@@ -241,7 +247,7 @@ final class ReconnectTest {
         }
     }
 
-    /** The system would keep it for many minutes. */
+    /** The operating system would take many minutes to detect the dead connection. */
     @Test
     void aDeadConnectionToTheControllerIsReplaced() throws IOException {
         int port = server.controller().getPort();
@@ -254,7 +260,7 @@ final class ReconnectTest {
         }
     }
 
-    /** Less would hold a writer back on slow disks and long links. */
+    /** A smaller window would limit throughput on slow disks and high-latency links. */
     @Test
     void aWriterHasTwelveMegabytesInFlightForASegmentAndSendsThemAgain() {
         StreamName stream = stream("window", 1);
@@ -287,7 +293,7 @@ final class ReconnectTest {
         return ByteBuffer.allocate(1 << 10).putInt(number).array();
     }
 
-    /** Probes are enough for that. */
+    /** Disconnects once. Keep-alive probes generate enough traffic to trigger this. */
     private static void cutOnce() {
         proxy.cut(1, 1);
         eventually(() -> proxy.cutsLeft() == 0);

@@ -100,7 +100,7 @@ final class RevisionedStreamTest extends ClientTest {
                 .blockingAwait();
         List<String> state = first.fetch().blockingGet();
         assertThat(second.fetch().blockingGet()).isEqualTo(state).hasSize(60).doesNotHaveDuplicates();
-        // Each was computed of the state before it.
+        // Each change was computed from the immediately preceding state.
         for (int i = 0; i < state.size(); i++) {
             assertThat(state.get(i)).endsWith("#" + i);
         }
@@ -128,7 +128,7 @@ final class RevisionedStreamTest extends ClientTest {
                 .isEqualTo(all);
     }
 
-    /** A member of a reader group looks at it at any time. */
+    /** A reader group member may access the local state at any time. */
     @Test
     void whoWasLeftBehindHasItsCopyUntilThereIsAnother() {
         StreamName stream = stream("a", 1);
@@ -230,7 +230,7 @@ final class RevisionedStreamTest extends ClientTest {
                 .ignoreElements();
     }
 
-    /** A list that grows. */
+    /** Models an append-only list of words. */
     private static class Words implements StateModel<List<String>, String> {
         @Override
         public List<String> apply(List<String> state, String change) {

@@ -37,7 +37,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What fails for want of memory, on the way out or in, is done again, and nothing is taken for done that was not. */
+/** Verifies that sends and receives that run out of memory are retried and never falsely reported as successful. */
 final class ScarceMemoryTest extends ClientTest {
     private static final String LARGE = "x".repeat(100_000);
 
@@ -45,7 +45,7 @@ final class ScarceMemoryTest extends ClientTest {
     private final Loop loop = loops.all().get(0);
     private final AtomicInteger refused = new AtomicInteger();
 
-    /** Has no room for the first large event. */
+    /** Fails the allocation for the first large event. */
     private final ByteBufAllocator memory = new AbstractByteBufAllocator(true) {
         @Override
         protected ByteBuf newHeapBuffer(int initialCapacity, int maxCapacity) {
@@ -55,7 +55,7 @@ final class ScarceMemoryTest extends ClientTest {
         @Override
         protected ByteBuf newDirectBuffer(int initialCapacity, int maxCapacity) {
             if (initialCapacity >= LARGE.length() && refused.getAndIncrement() == 0) {
-                throw new OutOfMemoryError("a test");
+                throw new OutOfMemoryError("injected failure");
             }
             return ByteBufAllocator.DEFAULT.directBuffer(initialCapacity, maxCapacity);
         }
@@ -130,7 +130,7 @@ final class ScarceMemoryTest extends ClientTest {
                     connection.begin(new Answered(() -> {}, told));
                     long id = connection.begin(new Answered(
                             () -> {
-                                throw new OutOfMemoryError("a test");
+                                throw new OutOfMemoryError("injected failure");
                             },
                             Promise.promise()));
                     connection.send(new GetStreamSegmentInfo(id, segment, ""));

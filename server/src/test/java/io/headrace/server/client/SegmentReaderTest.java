@@ -110,7 +110,7 @@ final class SegmentReaderTest extends ClientTest {
         reading.cancel();
     }
 
-    /** As when Flink aligns watermarks: what a fast segment has stays at the store. */
+    /** Models Flink watermark alignment, in which a fast segment is paused and its data must stay on the server. */
     @Test
     void aPausedSegmentTakesNoMoreThanItsShare() {
         StreamName fast = stream("a", 1);
@@ -128,14 +128,14 @@ final class SegmentReaderTest extends ClientTest {
             write(slow, all - 1, all);
             eventually(() -> events(reading).size() == all);
         }
-        // One for each event of the slow one; the fast one may have had a read under way.
+        // One read per event of the slow segment, plus one that may have been in flight for the fast segment.
         assertThat(reads() - before).isLessThanOrEqualTo(21);
         reader.resume(name(fast, 0));
         eventually(() -> events(reading).size() == 2020);
         reading.cancel();
     }
 
-    /** As a job under back-pressure: each turn of the reader ends without demand. */
+    /** Models a job under backpressure, in which every emission exhausts the demand. */
     @Test
     void aSegmentIsFetchedWhileAnotherOneMeetsAllDemand() {
         StreamName busy = stream("a", 1);
@@ -151,7 +151,7 @@ final class SegmentReaderTest extends ClientTest {
         eventually(() -> reads() - before >= 2);
         reader.add(whole(other, 0));
         reading.request(1);
-        // The first segment has not run low, so this read is of the other one.
+        // The first segment still has enough buffered data, so this read must be for the second.
         eventually(() -> reads() - before >= 3);
         reading.cancel();
     }
@@ -175,7 +175,7 @@ final class SegmentReaderTest extends ClientTest {
         reader.events().test().assertError(IllegalStateException.class);
     }
 
-    /** Events {@code key/number}, with ten keys. */
+    /** Writes events of the form {@code key/number} across ten keys. */
     private void write(StreamName stream, int from, int to) {
         client.writer(stream, Serializers.utf8())
                 .writeAll(

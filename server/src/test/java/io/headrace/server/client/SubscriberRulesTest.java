@@ -21,7 +21,7 @@ import org.reactivestreams.tck.TestEnvironment;
 import org.testng.SkipException;
 import org.testng.annotations.Test;
 
-/** The rules of reactive streams, as their authors test them, for what subscribes to a flow that is written. */
+/** Runs the Reactive Streams TCK against the subscriber used by {@code writeAll}. */
 final class SubscriberRulesTest extends ClientTest {
     private static final long TIMEOUT_MILLIS = 10_000;
     private static final long QUIET_MILLIS = 100;
@@ -61,12 +61,12 @@ final class SubscriberRulesTest extends ClientTest {
                     .writeAll(subscriber::set)
                     .onErrorComplete()
                     .subscribe();
-            @SuppressWarnings("unchecked") // it takes whatever is no less than a string
+            @SuppressWarnings("unchecked") // safe: the subscriber accepts a supertype of String
             Subscriber<String> made = (Subscriber<String>) Objects.requireNonNull(subscriber.get());
             return made;
         }
 
-        /** The one that comes with the rules is not among what is published of them. */
+        /** Replaces the default helper publisher, which is not included in the TCK artifact. */
         @Override
         public Publisher<String> createHelperPublisher(long elements) {
             return Flowable.rangeLong(0, elements).map(i -> "event " + i);

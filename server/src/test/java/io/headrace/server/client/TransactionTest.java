@@ -99,7 +99,7 @@ final class TransactionTest extends ClientTest {
                 .isInstanceOf(NotFoundException.class);
     }
 
-    /** The server names 500 at a time. */
+    /** The server returns 500 transactions per page. */
     @Test
     void allThatAreOpenAreListedTheOldestFirst() {
         StreamName stream = stream("a", 1);
@@ -161,7 +161,7 @@ final class TransactionTest extends ClientTest {
         assertOrder(readAll(stream), 10, 1001);
     }
 
-    /** Each answer is lost until the client gives up: it cannot know, and has to find out. */
+    /** All commit responses are dropped until the call times out, so the client must query the outcome. */
     @Test
     void aFlowIsWrittenOnceIfTheAnswerToItsCommitIsLost() {
         StreamName stream = stream("a", 1);
@@ -206,7 +206,7 @@ final class TransactionTest extends ClientTest {
                         ended -> assertThat(ended.values()).allMatch(status -> status == Transaction.Status.ABORTED));
     }
 
-    /** What is committed is seen a moment later. */
+    /** Waits for committed events, which become visible asynchronously. */
     private void awaitCount(StreamName stream, int events) {
         client.reader(stream, Serializers.utf8())
                 .events()

@@ -265,8 +265,8 @@ final class WritingTest extends ClientTest {
                         })
                         .blockingAwait())
                 .isSameAs(failure);
-        AssertionError error = new AssertionError("also mine");
-        // Behind the first ones, so that it is thrown on the event loop.
+        AssertionError error = new AssertionError("injected error");
+        // Throw after the initial batch, so that the error occurs on the event loop.
         writer.writeAll(Flowable.range(0, 1000).map(Object::toString), event -> {
                     if (event.equals("500")) {
                         throw error;
@@ -279,7 +279,7 @@ final class WritingTest extends ClientTest {
         writer.write("4").ignoreElement().blockingAwait();
     }
 
-    /** A flow may go on for a while after it was cancelled. */
+    /** A publisher may keep emitting for a while after cancellation. */
     @Test
     void nothingIsWrittenBehindAnEventThatCouldNotBe() {
         StreamName stream = stream("a", 1);

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * The reactive client against a real server in this process. These tests are not in the client's own module because the
- * server is built on it; they use its public interface only.
+ * Tests the reactive client's public API against an in-process server. These tests cannot live in the client module
+ * because the server depends on it.
  */
 @NullMarked
 package io.headrace.server.client;

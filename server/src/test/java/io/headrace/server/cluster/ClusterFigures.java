@@ -13,7 +13,10 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** How long writers wait when nodes end, leave and come. Run by {@code benchmarks/cluster}; prints the rows of a table. */
+/**
+ * Measures write latency while nodes crash, drain and join. Run by {@code benchmarks/cluster}; prints Markdown table
+ * rows.
+ */
 final class ClusterFigures {
     private static final int ROUNDS = 3;
     private static final int EVENT_BYTES = 100;
@@ -24,9 +27,9 @@ final class ClusterFigures {
     private ClusterFigures() {}
 
     /**
-     * Measures everything.
+     * Runs all measurements.
      *
-     * @param arguments a directory for all data
+     * @param arguments the data directory
      */
     public static void main(String[] arguments) throws Exception {
         Path directory = Path.of(arguments[0]);
@@ -35,38 +38,38 @@ final class ClusterFigures {
         System.exit(0);
     }
 
-    /** A third node comes; nodes are killed, and drained. */
+    /** Measures the effect of adding a third node, and of killing and draining nodes. */
     private static void moves(Path directory) throws Exception {
         try (TestCluster cluster = TestCluster.start(directory, Network.direct(), List.of(), 2);
                 HeadraceClient client = cluster.connect();
                 SteadyWriting writing = SteadyWriting.begin(client, "steady", EVENT_BYTES, EVENTS_PER_SECOND)) {
             calm(writing);
-            row("longest wait of an event while nothing happens", "%d ms", writing.longestWaitMillis());
+            row("steady state: maximum write latency", "%d ms", writing.longestWaitMillis());
 
             Party third = Party.node(2);
             cluster.begin(third);
             cluster.awaitServing(third);
             long known = System.nanoTime();
-            cluster.awaitView("it has its share", view -> isEven(view, Party.OF_A_KIND));
-            row("a third node joins: time until it has its share", "%d ms", millisSince(known));
+            cluster.awaitView("partitions are balanced", view -> isEven(view, Party.OF_A_KIND));
+            row("third node joins: time to rebalance", "%d ms", millisSince(known));
             writing.millisUntilAllAcknowledged(System.nanoTime());
-            row("longest wait of an event meanwhile", "%d ms", writing.longestWaitMillis());
+            row("third node joins: maximum write latency", "%d ms", writing.longestWaitMillis());
 
             List<Long> killed = new ArrayList<>();
             for (int round = 0; round < ROUNDS; round++) {
                 killed.add(killOne(cluster, writing, Party.node(round)));
             }
-            row("kill -9 of a node: time until writers of all segments are served again", "%s ms", text(killed));
+            row("kill -9 of a node: time until writes resume on all segments", "%s ms", text(killed));
 
             List<Long> waits = new ArrayList<>();
             for (int round = 0; round < ROUNDS; round++) {
                 waits.add(drainOne(cluster, writing, Party.node(round)));
             }
-            row("a node is drained: longest wait of an event", "%s ms", text(waits));
+            row("node drain: maximum write latency", "%s ms", text(waits));
         }
     }
 
-    /** Nodes are killed whose log is long. */
+    /** Measures failover with a large log. */
     private static void takesOver(Path directory) throws Exception {
         List<String> everythingStaysInTheLog = List.of("--tier2-delay", "1h", "--tier2-lag-mib", "16384");
         try (TestCluster cluster =
@@ -84,7 +87,7 @@ final class ClusterFigures {
                 killed.add(killOne(cluster, writing, Party.node(round)));
             }
             row(
-                    "kill -9 of a node while the last GiB written is in the log: time until writers are served again",
+                    "kill -9 of a node with the last 1 GiB still in the log: time until writes resume",
                     "%s ms",
                     text(killed));
         }
@@ -95,31 +98,31 @@ final class ClusterFigures {
         cluster.process(node).kill();
         long millis = writing.millisUntilAllAcknowledged(System.nanoTime());
         cluster.start(node);
-        cluster.awaitView("all have their share again", view -> isEven(view, Party.OF_A_KIND));
+        cluster.awaitView("partitions are balanced after the restart", view -> isEven(view, Party.OF_A_KIND));
         return millis;
     }
 
     private static long drainOne(TestCluster cluster, SteadyWriting writing, Party node) throws Exception {
         calm(writing);
         cluster.command("drain", node.host());
-        cluster.awaitView("it has nothing", view -> !view.owners().containsValue(node.host()) && isEven(view, 2));
+        cluster.awaitView("the node is drained", view -> !view.owners().containsValue(node.host()) && isEven(view, 2));
         writing.millisUntilAllAcknowledged(System.nanoTime());
         long longest = writing.longestWaitMillis();
         cluster.command("weigh", node.host(), "1");
-        cluster.awaitView("it has its share again", view -> isEven(view, Party.OF_A_KIND));
+        cluster.awaitView("partitions are balanced after the drain", view -> isEven(view, Party.OF_A_KIND));
         return longest;
     }
 
-    /** Waits for a moment in which nothing happens, and counts from its beginning. */
+    /** Waits for writes to catch up, resets the maximum latency, and runs undisturbed for a few seconds. */
     private static void calm(SteadyWriting writing) throws InterruptedException {
         writing.millisUntilAllAcknowledged(System.nanoTime());
         writing.forgetWaits();
         TimeUnit.SECONDS.sleep(CALM_SECONDS);
     }
 
-    /** Whether each partition has an owner, and so many nodes have some. */
+    /** Returns whether every partition has an owner and exactly {@code nodes} nodes own segments partitions. */
     private static boolean isEven(ClusterView view, int nodes) {
-        // Four of segments, one of streams.
+        // Four segments partitions and one streams partition.
         return view.owners().size() == 5
                 && view.owners().entrySet().stream()
                                 .filter(owned -> owned.getKey().startsWith("segments"))

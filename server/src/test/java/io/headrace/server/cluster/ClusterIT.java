@@ -23,19 +23,19 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Processes of a cluster come and go in every way, and nothing is lost, repeated, torn, or reordered. */
+/** Verifies that process and network faults never cause lost, duplicated, torn or reordered events. */
 final class ClusterIT {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterIT.class);
 
-    /** Prefix of the system properties of {@link #manyFaults}, which benchmarks/FAULTS.md lists. */
+    /** Prefix of the system properties for {@link #manyFaults}, which are listed in benchmarks/FAULTS.md. */
     private static final String PROPERTIES = "headrace.faults.";
 
     private static final Path REPORT = Path.of(property("report", "target/faults.md"));
 
-    /** The line of a node that lives and has nothing. */
+    /** Matches the status line of a live node that owns no partitions. */
     private static final Pattern DRAINED = Pattern.compile("(?m)^node-0 +\\S+ +drain +\\S+ *$");
 
-    /** What the processes have said stays if something is wrong. */
+    /** Keeps the process logs if a test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path temporary;
 
@@ -85,7 +85,7 @@ final class ClusterIT {
         }
     }
 
-    /** A campaign of any length, outside the regular build. */
+    /** Runs a campaign of configurable length. Not part of the regular build. */
     @Test
     @EnabledIfSystemProperty(named = PROPERTIES + "count", matches = "[1-9][0-9]*")
     void manyFaults() throws Exception {

@@ -10,8 +10,8 @@ import java.util.stream.Stream;
  *
  * @param quorums the value of {@code --bookies}
  * @param smallDisks whether each process gets a file system that can be filled, which requires root
- * @param nodeOptions further options of {@code headrace server}
- * @param bookieOptions further options of {@code headrace bookie}
+ * @param nodeOptions additional options for {@code headrace server}
+ * @param bookieOptions additional options for {@code headrace bookie}
  */
 record ClusterSetup(
         String quorums,
@@ -19,7 +19,7 @@ record ClusterSetup(
         boolean smallDisks,
         List<String> nodeOptions,
         List<String> bookieOptions) {
-    /** All processes. There is one more bookie than an ensemble needs, so that writes continue while one is down. */
+    /** Returns all processes, including one spare bookie so that writes continue while a bookie is down. */
     List<Party> parties() {
         int ensemble = Integer.parseInt(quorums.substring(0, quorums.indexOf('/')));
         return Stream.of(

@@ -44,7 +44,7 @@ final class ColdStreams {
         this.readers = readers;
     }
 
-    /** Writes the streams, waits for their chunks, and empties the caches of the nodes. */
+    /** Writes the streams, waits for their chunks, and clears the node caches. */
     void create(int count) throws Exception {
         if (count == 0) {
             return;
@@ -120,6 +120,8 @@ final class ColdStreams {
                     .as("event read by the %s client", reader)
                     .isEqualTo(event(stream, FIRST + i));
         }
-        assertThat(result.error()).as("error of the %s client", reader).contains("damaged data:", stream.toString());
+        assertThat(result.error())
+                .as("error reported by the %s client", reader)
+                .contains("damaged data:", stream.toString());
     }
 }

@@ -18,15 +18,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Faults of the local disk of one node, bookie or ZooKeeper server. */
+/** Local disk faults on a single node, bookie or ZooKeeper server. */
 final class DiskFaults {
     /** Prefix of the faults that mount file systems, which requires root. */
     static final String FULL = "full-";
 
-    /** Room for what a process writes while its disk is being shrunk. */
+    /** Headroom for data that a process writes while its disk is being shrunk. */
     private static final int SLACK_MIB = 20;
 
-    /** Journals, entry logs and the files of RocksDB. */
+    /** Matches journals, entry logs and RocksDB files. */
     private static final Pattern DATA_FILE = Pattern.compile(".*\\.(txn|log|sst)|MANIFEST-.*");
 
     private interface DiskChange {
@@ -98,7 +98,7 @@ final class DiskFaults {
         eventually(process, () -> !process.isAlive() || !process.output().isEmpty());
         if (victim.kind() == Party.Kind.BOOKIE && !process.isAlive()) {
             assertThat(process.toString()).contains("empty directory");
-            context.note().accept("refused to start and was wiped");
+            context.note().accept("failed to start and was wiped");
             wipe(context, victim).run();
             cluster.begin(victim);
         }
@@ -125,7 +125,7 @@ final class DiskFaults {
     private static DiskChange damageOneFile(FileDamage damage) {
         return (context, victim) -> () -> {
             List<Path> files = dataFiles(context, victim);
-            // Most files are small indexes, so half of the faults aim at the files that hold entries.
+            // Most files are small indexes, so half of the faults target the files that hold entries.
             List<Path> entries = files.stream()
                     .filter(file -> file.resolveSibling("").endsWith("current"))
                     .toList();

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 
 /** A blocking adapter for a client other than the reactive one. One thread may write while another reads. */
 interface EventClient extends AutoCloseable {
-    /** The events of a read, and the error that ended it, or an empty string. */
+    /** The events read, and the error that ended the read (empty on success). */
     record ReadResult(List<String> events, String error) {
         /** Reads a whole stream with the reactive client. A read that hangs fails the test. */
         static ReadResult of(HeadraceClient client, StreamName stream) {
@@ -38,7 +38,7 @@ interface EventClient extends AutoCloseable {
     /** Writes an event exactly once, and returns when it is acknowledged. Always called with the same stream. */
     void write(StreamName stream, String key, String event) throws Exception;
 
-    /** Reads from the beginning until {@code count} events or an error have arrived. */
+    /** Reads from the beginning until {@code count} events have arrived or an error occurs. */
     ReadResult read(StreamName stream, int count) throws Exception;
 
     @Override

@@ -16,7 +16,9 @@ import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Events of some keys, each numbered; of each key all must be there, once, in order. */
+/**
+ * Writes numbered events for several keys, and verifies that each key's events are stored exactly once and in order.
+ */
 final class EventWriting extends Workload {
     private static final int KEYS = 20;
     private static final int IN_FLIGHT = 500;
@@ -27,7 +29,8 @@ final class EventWriting extends Workload {
     private final AtomicInteger written = new AtomicInteger();
 
     EventWriting(HeadraceClient client, StreamName stream, WriterOptions options) {
-        // No segment can stand still while so many events are acknowledged: those in flight would all be its own.
+        // This many acknowledgements prove that no segment is stalled, because its events would fill the in-flight
+        // window.
         super("events", 3 * IN_FLIGHT, 1);
         this.client = client;
         this.stream = stream;
@@ -59,13 +62,13 @@ final class EventWriting extends Workload {
                 .doOnComplete(this::succeeded);
     }
 
-    /** After the workload has ended, adds events that are at first only in the log. */
+    /** Writes additional events after the workload has stopped. They initially exist only in the log. */
     void writeOnePerKey() {
         EventWriter<String> writer = client.writer(stream, Serializers.utf8(), options);
         Flowable.range(0, KEYS).flatMapCompletable(key -> writeNext(writer)).blockingAwait();
     }
 
-    /** How many there are; grows until this has ended. */
+    /** Returns the number of events written so far. */
     int written() {
         return written.get();
     }
@@ -90,7 +93,7 @@ final class EventWriting extends Workload {
         return result.error();
     }
 
-    /** The numbers of each key come one after the other. */
+    /** Verifies that the events of each key are numbered consecutively. */
     static final class Order {
         private final Map<String, Integer> next = new HashMap<>();
         private int count;

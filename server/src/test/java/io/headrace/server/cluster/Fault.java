@@ -3,7 +3,7 @@ package io.headrace.server.cluster;
 
 import io.headrace.server.cluster.Link.Line;
 
-/** What goes wrong with one process for a while. */
+/** A temporary process or network fault that affects one process. */
 enum Fault {
     KILLED_NODE(Party.Kind.NODE) {
         @Override
@@ -23,7 +23,7 @@ enum Fault {
             kill(cluster, victim);
         }
     },
-    /** For longer than a session. */
+    /** The node is suspended for longer than its session timeout. */
     STOPPED_NODE(Party.Kind.NODE) {
         @Override
         void begin(TestCluster cluster, Party victim) throws Exception {
@@ -50,7 +50,7 @@ enum Fault {
             cluster.process(victim).awaitEnd();
         }
     },
-    /** Clients reach it, nobody else does. */
+    /** Only clients can reach the node. */
     ISOLATED_NODE(Party.Kind.NODE) {
         @Override
         void begin(TestCluster cluster, Party victim) throws Exception {
@@ -70,7 +70,7 @@ enum Fault {
             cluster.network().cut(link -> link.touches(victim));
         }
     },
-    /** It hears others, who do not hear it. */
+    /** The node's outbound traffic is blocked. */
     MUTE_NODE(Party.Kind.NODE) {
         @Override
         void begin(TestCluster cluster, Party victim) throws Exception {
@@ -78,7 +78,7 @@ enum Fault {
             cluster.awaitGone(victim);
         }
     },
-    /** Others hear it, it does not hear them. */
+    /** The node's inbound traffic is blocked. */
     DEAF_NODE(Party.Kind.NODE) {
         @Override
         void begin(TestCluster cluster, Party victim) throws Exception {
@@ -100,7 +100,7 @@ enum Fault {
             cluster.awaitGone(victim);
         }
     },
-    /** For long enough that the event bus gives up its connections. */
+    /** The node is cut off from other nodes until the event bus closes its connections. */
     NODE_WITHOUT_OTHERS(Party.Kind.NODE) {
         @Override
         void begin(TestCluster cluster, Party victim) {
@@ -142,25 +142,25 @@ enum Fault {
 
     private static final long SLOW_MILLIS = 50;
 
-    /** Longer than nodes bear with one that is silent. */
+    /** Exceeds the event bus timeout for unresponsive nodes. */
     private static final long BUS_NANOS = 13_000_000_000L;
 
-    /** What it befalls. */
+    /** The kind of process that the fault affects. */
     final Party.Kind kind;
 
     Fault(Party.Kind kind) {
         this.kind = kind;
     }
 
-    /** Makes it; returns when it has the effect that it is made for. */
+    /** Injects the fault and blocks until it has taken effect. */
     abstract void begin(TestCluster cluster, Party victim) throws Exception;
 
-    /** Lets it last; returns when it has been seen that what can go on does. */
+    /** Keeps the fault active until all workloads that can make progress have done so. */
     void last(Traffic traffic) throws InterruptedException {
         traffic.awaitProgress();
     }
 
-    /** Ends it; returns when everything is as it was before. */
+    /** Repairs the fault and blocks until the victim is serving again. */
     final void end(TestCluster cluster, Party victim) throws Exception {
         cluster.network().heal();
         if (cluster.process(victim).isAlive()) {

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 
 /** Runs a {@link FaultPlan} against a cluster under light traffic, and reports each round as a row of a Markdown table. */
 final class FaultCampaign implements AutoCloseable {
-    /** Relative to the full rate of the workloads, so that several campaigns can share a small machine. */
+    /** Divides the workload rates, so that several campaigns can share a small machine. */
     private static final int SLOWDOWN = 80;
 
     private final TestCluster cluster;
@@ -44,9 +44,9 @@ final class FaultCampaign implements AutoCloseable {
     }
 
     /**
-     * Injects the faults. Then kills all nodes, and verifies everything that was acknowledged against their cold successors.
+     * Injects the faults, then replaces all nodes with empty ones and verifies all acknowledged data.
      *
-     * @param limit no round begins after this time
+     * @param limit the time after which no new round starts
      */
     void run(FaultPlan plan, Random random, Duration limit) throws Exception {
         long start = System.nanoTime();
@@ -121,7 +121,7 @@ final class FaultCampaign implements AutoCloseable {
             String error = traffic.events().assertCompleteOrFailed(impatient);
             for (int attempt = 1; !error.isEmpty() && !cluster.health().reports("partition_unavailable"); attempt++) {
                 assertThat(attempt)
-                        .as("reads that failed while no node reported it: %s", error)
+                        .as("failed reads without a reported problem: %s", error)
                         .isLessThan(6);
                 // The failover may merely have been slow.
                 error = traffic.events().assertCompleteOrFailed(impatient);

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * @param rounds each has one fault or two overlapping faults
  */
 record FaultPlan(List<List<FaultType>> rounds) {
-    /** Every so many rounds, on average, get a second fault. */
+    /** On average, one in this many rounds gets a second fault. */
     private static final int OVERLAP_ODDS = 2;
 
     private static final List<FaultType> TYPES = Stream.of(
@@ -62,7 +62,7 @@ record FaultPlan(List<List<FaultType>> rounds) {
         return new FaultPlan(rounds);
     }
 
-    /** The number of faults whose name matches. */
+    /** Returns the number of faults whose name matches. */
     int count(Predicate<String> name) {
         return (int) rounds.stream()
                 .flatMap(List::stream)

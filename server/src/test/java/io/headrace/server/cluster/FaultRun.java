@@ -6,20 +6,23 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Makes faults in a cluster with traffic on, one after the other, and tells what came of each. */
+/** Injects faults one at a time into a cluster under load, and reports each outcome. */
 final class FaultRun {
     private final TestCluster cluster;
     private final Traffic traffic;
     private final Consumer<String> report;
 
-    /** @param report gets a line of a table for each fault: what, seconds, the longest pauses in milliseconds */
+    /**
+     * @param report receives one table row per fault: its name, its duration in seconds, and the longest pauses in
+     *     milliseconds
+     */
     FaultRun(TestCluster cluster, Traffic traffic, Consumer<String> report) {
         this.cluster = cluster;
         this.traffic = traffic;
         this.report = report;
     }
 
-    /** One fault, from its beginning until all is as before. */
+    /** Injects one fault, repairs it, and waits for the cluster to recover. */
     void befall(Fault fault, Party victim) throws Exception {
         long begun = System.nanoTime();
         traffic.count();
@@ -38,7 +41,7 @@ final class FaultRun {
         cluster.assertAllRunning();
     }
 
-    /** Each node is stopped and started once, so that all of them are new and nobody has noticed. */
+    /** Performs a rolling restart and verifies that no operation fails more than once. */
     void restartAllNodes() throws Exception {
         long begun = System.nanoTime();
         traffic.count();
@@ -48,7 +51,7 @@ final class FaultRun {
             cluster.start(node);
             traffic.awaitProgress();
         }
-        report.accept(line("all nodes restarted, one after the other", begun, traffic.pauses()));
+        report.accept(line("rolling restart of all nodes", begun, traffic.pauses()));
         traffic.assertNothingFailedTwice();
     }
 

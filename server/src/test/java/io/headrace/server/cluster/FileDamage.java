@@ -15,7 +15,7 @@ enum FileDamage {
     TRUNCATED,
     MISSING;
 
-    /** The content after damage at a position; empty if the file is to be deleted. */
+    /** Returns the content after damaging it at a position, or empty if the file must be deleted. */
     Optional<byte[]> apply(byte[] content, int position) {
         return switch (this) {
             case CORRUPT -> {

@@ -12,7 +12,7 @@ import io.headrace.client.StreamName;
 import io.reactivex.rxjava3.disposables.CompositeDisposable;
 import java.util.concurrent.TimeUnit;
 
-/** A group of readers, which reads each event once, those of a key in order, whoever has the segment. */
+/** Verifies that a reader group reads each event exactly once and in key order, regardless of segment assignment. */
 final class GroupReading extends Workload {
     private static final int READERS = 2;
     private static final long PATIENCE_SECONDS = 180;
@@ -46,7 +46,7 @@ final class GroupReading extends Workload {
                                 succeeded();
                             },
                             this::broken,
-                            () -> broken(new AssertionError("the group ended"))));
+                            () -> broken(new AssertionError("reader completed unexpectedly"))));
         }
     }
 

@@ -56,7 +56,7 @@ final class HdfsProcess implements AutoCloseable {
         return URI.create("hdfs://127.0.0.1:" + port + "/");
     }
 
-    /** One volume of the first DataNode. */
+    /** Returns one volume of the first DataNode. */
     Path volume() {
         return directory.resolve("data/data1");
     }
@@ -69,7 +69,7 @@ final class HdfsProcess implements AutoCloseable {
         process.signal(name);
     }
 
-    /** Starts the process again after {@link #close}. */
+    /** Restarts the process after {@link #close}. */
     void restart() throws IOException, InterruptedException {
         process = launch();
         run(Command.AWAIT_READY);
@@ -101,7 +101,7 @@ final class HdfsProcess implements AutoCloseable {
                 .format(!Files.exists(directory))
                 .nameNodePort(port)
                 .numDataNodes(DATANODES)
-                // The built-in wait gives up after ten seconds.
+                // The built-in wait times out after ten seconds.
                 .waitSafeMode(false)
                 .build();
         List<MiniDFSCluster.DataNodeProperties> stopped = new ArrayList<>();

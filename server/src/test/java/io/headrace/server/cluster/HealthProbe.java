@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/** Polls {@code /health} of all nodes. */
+/** Polls {@code /health} on all nodes. */
 final class HealthProbe {
     private static final Duration PATIENCE = Duration.ofMinutes(5);
     private static final long POLL_MILLIS = 1_000;
@@ -65,7 +65,7 @@ final class HealthProbe {
         return problems;
     }
 
-    /** Whether all segment data has moved to long-term storage. */
+    /** Returns whether all segment data has moved to long-term storage. */
     boolean isLogEmpty() throws IOException, InterruptedException {
         for (URI node : nodes) {
             if (get(node).getJsonObject("longTermStorage").getLong("logBytes") > 0) {

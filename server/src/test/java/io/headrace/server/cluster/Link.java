@@ -14,10 +14,10 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The way from one process to a port of another: takes connections at an address of its own and passes on what comes, late or
- * not at all. What is held back while a direction is cut arrives when it is open again, like packets that are sent until they
- * arrive; so does the end of a connection. Connections made meanwhile wait. On the network's event loop, but for what never
- * changes.
+ * A TCP proxy from one process to a port of another. It listens on a dedicated address and can delay or block traffic.
+ * Data and connection closes are held while a direction is blocked and delivered afterwards, as with TCP
+ * retransmission. New connections wait until the link is restored. Mutable state is confined to the network's event
+ * loop.
  */
 final class Link {
     private static final String TARGET = "127.0.0.1";
@@ -36,12 +36,12 @@ final class Link {
     private final Valve back = new Valve();
     private final List<NetSocket> waiting = new ArrayList<>();
 
-    /** What a connection is for. */
+    /** The type of traffic on a link. */
     enum Line {
         ZOOKEEPER,
         BOOKIE,
         BUS,
-        /** Among servers of ZooKeeper. */
+        /** Traffic between ZooKeeper servers. */
         QUORUM
     }
 
@@ -54,27 +54,27 @@ final class Link {
         this.port = port;
     }
 
-    /** The address at which {@code from} finds {@code to}. */
+    /** Returns the address that {@code from} uses to reach {@code to}. */
     static String address(Party from, Party to) {
         return "127." + (10 + from.index()) + "." + (10 + to.index()) + ".1";
     }
 
-    /** Begins to take connections. */
+    /** Starts accepting connections. */
     Future<?> listen() {
         return vertx.createNetServer().connectHandler(this::connected).listen(port, address(from, to));
     }
 
-    /** Whether either of the two is this one. */
+    /** Returns whether the process is an endpoint of this link. */
     boolean touches(Party party) {
         return from.equals(party) || to.equals(party);
     }
 
     /**
-     * Changes what becomes of the bytes that one of the two sends.
+     * Configures one direction of the link.
      *
-     * @param sender one of the two
-     * @param shut whether they are held back
-     * @param delayMillis how much later they arrive
+     * @param sender the sending endpoint
+     * @param shut whether traffic is held back
+     * @param delayMillis the added latency
      */
     void set(Party sender, boolean shut, long delayMillis) {
         (sender.equals(from) ? there : back).set(shut, delayMillis);
@@ -95,7 +95,10 @@ final class Link {
         }
     }
 
-    /** Who follows a leader of ZooKeeper comes again if it is refused, but not if it has been let in and nothing is there. */
+    /**
+     * A ZooKeeper follower retries a refused connection, but not one that is accepted and then closed, so the proxy
+     * retries instead.
+     */
     private int retries() {
         return line == Line.QUORUM ? RETRIES : 0;
     }
@@ -118,7 +121,7 @@ final class Link {
                         });
     }
 
-    /** One direction of all connections. */
+    /** Controls one direction of all connections. */
     private static final class Valve {
         final Set<Pipe> pipes = new LinkedHashSet<>();
         boolean shut;
@@ -133,7 +136,7 @@ final class Link {
 
     private record Piece(Buffer bytes, long dueNanos) {}
 
-    /** One direction of one connection. */
+    /** Forwards one direction of a single connection. */
     private final class Pipe {
         private final Valve valve;
         private final NetSocket source;
@@ -164,7 +167,7 @@ final class Link {
             move();
         }
 
-        /** Passes on what may pass. */
+        /** Forwards all data that is due, unless the direction is blocked. */
         void move() {
             while (!valve.shut && !held.isEmpty() && held.element().dueNanos() <= System.nanoTime()) {
                 Buffer bytes = held.remove().bytes();

@@ -16,9 +16,9 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * What the processes of a cluster reach each other by. All listen on 127.0.0.1, each at ports of its own; a process finds each
- * other one at an address that is theirs alone, where a {@link Link} takes its connections. It knows others by names, which a
- * file of its own maps to these addresses.
+ * The network between the processes of a test cluster. All processes listen on distinct ports of 127.0.0.1. Each pair
+ * of processes has a dedicated address at which a {@link Link} proxies its connections, and a per-process hosts file
+ * maps peer names to these addresses.
  */
 final class Network implements AutoCloseable {
     private static final long SECONDS = 20;
@@ -35,22 +35,22 @@ final class Network implements AutoCloseable {
         client = vertx.createNetClient();
     }
 
-    /** A network in which faults can be made. */
+    /** Creates a proxied network that supports fault injection. */
     static Network ofLinks() {
         return new Network(false);
     }
 
-    /** A network without anything between the processes. */
+    /** Creates a network without proxies. */
     static Network direct() {
         return new Network(true);
     }
 
-    /** Where {@code from} finds {@code to}. */
+    /** Returns the address that {@code from} uses to reach {@code to}. */
     String address(Party from, Party to) {
         return direct || from.equals(to) ? "127.0.0.1" : Link.address(from, to);
     }
 
-    /** Opens the way from one process to a port of another. */
+    /** Opens a link from one process to a port of another. */
     void open(Party from, Party to, Line line, int port) throws Exception {
         if (!direct && !from.equals(to)) {
             Link link = new Link(vertx, client, from, to, line, port);
@@ -59,7 +59,7 @@ final class Network implements AutoCloseable {
         }
     }
 
-    /** Writes the file that tells a process where the others are. */
+    /** Writes the hosts file for a process. */
     Path hosts(Party of, List<Party> all, Path directory) throws IOException {
         String lines = all.stream()
                 .map(other -> address(of, other) + " " + other.host() + "\n")
@@ -67,7 +67,7 @@ final class Network implements AutoCloseable {
         return Files.writeString(directory.resolve("hosts-of-" + of), lines);
     }
 
-    /** Nothing passes any more, in either direction. */
+    /** Blocks traffic in both directions. */
     void cut(Predicate<Link> which) {
         each(which, link -> {
             link.set(link.from, true, 0);
@@ -75,19 +75,19 @@ final class Network implements AutoCloseable {
         });
     }
 
-    /** Nothing passes any more that this process sends. */
+    /** Blocks the outbound traffic of a process. */
     void mute(Party sender, Predicate<Link> which) {
         each(link -> link.touches(sender) && which.test(link), link -> link.set(sender, true, 0));
     }
 
-    /** Nothing passes any more that this process is sent. */
+    /** Blocks the inbound traffic of a process. */
     void deafen(Party party, Predicate<Link> which) {
         each(
                 link -> link.touches(party) && which.test(link),
                 link -> link.set(link.from.equals(party) ? link.to : link.from, true, 0));
     }
 
-    /** Everything arrives later, in both directions. */
+    /** Adds latency in both directions. */
     void slow(Predicate<Link> which, long millis) {
         each(which, link -> {
             link.set(link.from, false, millis);
@@ -95,7 +95,7 @@ final class Network implements AutoCloseable {
         });
     }
 
-    /** Ends all faults. */
+    /** Clears all network faults. */
     void heal() {
         slow(link -> true, 0);
     }

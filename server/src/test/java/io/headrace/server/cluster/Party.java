@@ -5,9 +5,9 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** One process of a cluster. */
+/** Identifies one process in a test cluster. */
 record Party(Kind kind, int number) {
-    /** Processes of each kind; there may be more bookies. */
+    /** The number of processes of each kind. A cluster may have additional bookies. */
     static final int OF_A_KIND = 3;
 
     enum Kind {
@@ -32,12 +32,12 @@ record Party(Kind kind, int number) {
         return IntStream.range(0, OF_A_KIND).mapToObj(number -> new Party(kind, number));
     }
 
-    /** The name by which others find it. */
+    /** Returns the process's host name. */
     String host() {
         return kind.name().toLowerCase(Locale.ROOT) + "-" + number;
     }
 
-    /** Different for each. */
+    /** Returns an index that is unique within the cluster. */
     int index() {
         int before =
                 switch (kind) {

@@ -10,14 +10,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The published Pravega client. It needs other library versions than the server, so it runs in its own process. */
+/** Adapts the Pravega client. Its dependencies conflict with the server's, so it runs in a separate process. */
 final class PravegaEventClient implements EventClient {
     private static final String EVENT = "event ";
     private static final String END = "end ";
 
     private final LineProcess process;
 
-    /** @param classPath the test class path of the module {@code compatibility} */
+    /** @param classPath the test classpath of the {@code compatibility} module */
     PravegaEventClient(TestCluster cluster, String classPath) throws IOException {
         process = new LineProcess(
                 cluster.directory().resolve("pravega-client.log"),

@@ -82,7 +82,7 @@ final class SharedStorage implements AutoCloseable {
         return (DistributedFileSystem) files;
     }
 
-    /** The non-empty files that match a glob below the root. */
+    /** Returns the non-empty files that match a glob relative to the root. */
     List<Path> list(String glob) throws IOException {
         return Stream.of(files.globStatus(new Path(root(), glob)))
                 .filter(status -> status.isFile() && status.getLen() > 0)
@@ -90,7 +90,7 @@ final class SharedStorage implements AutoCloseable {
                 .toList();
     }
 
-    /** The content of a file; empty if a node has deleted it. */
+    /** Returns the content of a file, or an empty array if a node has deleted it. */
     byte[] read(Path file) throws IOException {
         try (InputStream in = files.open(file)) {
             return in.readAllBytes();
@@ -100,9 +100,9 @@ final class SharedStorage implements AutoCloseable {
     }
 
     /**
-     * Damages a file. It is replaced as a whole, so the checksums of HDFS match the damaged content.
+     * Damages a file by replacing it entirely, so that the HDFS checksums match the corrupt content.
      *
-     * @param position chooses the affected byte, given the content
+     * @param position selects the affected byte from the content
      */
     void damage(Path file, FileDamage damage, ToIntFunction<byte[]> position) throws IOException {
         byte[] content = read(file);

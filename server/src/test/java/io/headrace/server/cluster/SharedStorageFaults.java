@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.apache.hadoop.fs.SafeModeAction;
 import org.apache.hadoop.hdfs.protocol.HdfsConstants;
 
-/** Faults of long-term storage: damaged chunks and checkpoints, and outages of HDFS. */
+/** Long-term storage faults: corrupt or missing chunks and checkpoints, and HDFS outages. */
 final class SharedStorageFaults {
     /** Suffix of the faults that each use up one of the {@link ColdStreams}. */
     static final String CHUNK = "-chunk";

@@ -9,8 +9,8 @@ import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * Keeps a wiped bookie registered under its old id, as if its replacement had started before the old session expired. Otherwise
- * the speed of the machine would decide whether nodes can mistake the replacement for it.
+ * Keeps a wiped bookie registered under its old ID, as if its replacement had started before the old session expired.
+ * Otherwise, timing would determine whether nodes can mistake the replacement for the old bookie.
  */
 final class StaleRegistration {
     private final ZooKeeper zooKeeper;

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Events of many keys, written at a steady pace into all segments of a stream; knows how long they wait. */
+/** Writes events with many keys to all segments of a stream at a constant rate, and tracks their latency. */
 final class SteadyWriting implements AutoCloseable {
     private static final int SEGMENTS = 16;
     private static final int KEYS = 200;
@@ -32,7 +32,7 @@ final class SteadyWriting implements AutoCloseable {
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private final AtomicLong longestWait = new AtomicLong();
 
-    /** When the newest event of a key that was acknowledged had been written. */
+    /** The send time of the latest acknowledged event, per key. */
     private final AtomicLongArray acknowledged = new AtomicLongArray(KEYS);
 
     private volatile boolean stopped;
@@ -45,7 +45,7 @@ final class SteadyWriting implements AutoCloseable {
                 stream, Serializers.utf8(), WriterOptions.defaults().withDeadline(Duration.ofMinutes(3)));
     }
 
-    /** Begins to write events of this size, so many a second, into a new stream. */
+    /** Creates a stream and starts writing events of the given size at the given rate. */
     static SteadyWriting begin(HeadraceClient client, String name, int bytes, int perSecond) {
         StreamName stream = new StreamName("figures", name);
         var administration = client.administration();
@@ -86,7 +86,7 @@ final class SteadyWriting implements AutoCloseable {
         room.release();
     }
 
-    /** Writes this many bytes as fast as they are taken. */
+    /** Writes the given number of bytes as fast as possible. */
     void fill(HeadraceClient client, long bytes) throws InterruptedException {
         EventWriter<String> fast = client.writer(stream, Serializers.utf8());
         String event = "x".repeat(8 << 10);
@@ -102,13 +102,16 @@ final class SteadyWriting implements AutoCloseable {
         ahead.acquire(500);
     }
 
-    /** Waits until an event of each key is acknowledged that was written after a moment; how long that was, in ms. */
+    /**
+     * Waits until every key has an acknowledged event that was sent after {@code since}, and returns the elapsed
+     * milliseconds.
+     */
     long millisUntilAllAcknowledged(long since) throws InterruptedException {
         for (int key = 0; key < KEYS; key++) {
             while (acknowledged.get(key) - since < 0) {
                 Throwable cause = failure.get();
                 if (cause != null || System.nanoTime() - since > TimeUnit.SECONDS.toNanos(LIMIT_SECONDS)) {
-                    throw new IllegalStateException("events are not acknowledged", cause);
+                    throw new IllegalStateException("writes failed or timed out", cause);
                 }
                 TimeUnit.MILLISECONDS.sleep(1);
             }
@@ -120,7 +123,7 @@ final class SteadyWriting implements AutoCloseable {
         longestWait.set(0);
     }
 
-    /** How long an event waited for its acknowledgement, at most, in milliseconds. */
+    /** Returns the maximum acknowledgement latency in milliseconds. */
     long longestWaitMillis() {
         return TimeUnit.NANOSECONDS.toMillis(longestWait.get());
     }

@@ -26,8 +26,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients that look at few keys of a table, and change and remove them if nobody else has; what they were told must be
- * linearizable. No value is written twice, so a value says as much as its version.
+ * Runs concurrent reads and conditional updates and removals on a few table keys, and verifies that the history is
+ * linearizable. Values are unique, so a value identifies its version.
  */
 final class TableUse extends Workload {
     static final int KEY_BYTES = 8;
@@ -35,7 +35,7 @@ final class TableUse extends Workload {
     private static final int CLIENTS = 4;
     private static final int KEYS = 3;
 
-    /** After so many values other keys are used: long histories of one key take long to check. */
+    /** Keys are rotated after this many values, because long single-key histories are slow to check. */
     private static final int VALUES_OF_A_KEY = 500;
 
     private static final String ABSENT = "";
@@ -49,10 +49,10 @@ final class TableUse extends Workload {
     private final List<Operation<Input, String>> history = Collections.synchronizedList(new ArrayList<>());
 
     private sealed interface Input {
-        /** Answered with the value. */
+        /** A read, whose output is the value. */
         record Look() implements Input {}
 
-        /** Answered with whether the value was {@code from}, and now is {@code to}. */
+        /** A compare-and-set, whose output is whether the value changed from {@code from} to {@code to}. */
         record Swap(String from, String to) implements Input {}
     }
 
@@ -73,7 +73,7 @@ final class TableUse extends Workload {
         }
     };
 
-    /** What a client knows of a key: null if it knows that the key is not there. */
+    /** A client's last observed entry for a key. The entry is null if the key was absent. */
     private record Known(@Nullable TableEntry<String, String> entry) {
         String value() {
             return entry == null ? ABSENT : entry.value();

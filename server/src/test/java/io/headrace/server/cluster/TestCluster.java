@@ -42,7 +42,7 @@ import java.util.stream.Stream;
 import org.apache.zookeeper.KeeperException;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster of processes on this machine: three servers of ZooKeeper, three nodes, bookies, and optionally HDFS. */
+/** A local multi-process cluster: three ZooKeeper servers, three nodes, bookies, and optionally HDFS. */
 final class TestCluster implements AutoCloseable {
     private static final List<String> PORT_OPTIONS =
             List.of("--controller-port", "--store-port", "--http-port", "--bus-port");
@@ -57,7 +57,7 @@ final class TestCluster implements AutoCloseable {
 
     private static final int CONNECT_MILLIS = 6_000;
 
-    /** Names are known by the file of {@link Network#hosts} only, to Vert.x as well. */
+    /** Makes both the JDK and Vert.x resolve host names only through the file from {@link Network#hosts}. */
     private static final String JAVA_OPTIONS = "-Xms64m -Xmx512m -Dvertx.disableDnsResolver=true -Djdk.net.hosts.file=";
 
     private final Path directory;
@@ -94,16 +94,16 @@ final class TestCluster implements AutoCloseable {
         return chosen;
     }
 
-    /** Starts everything, with sessions of nodes that are short; returns when it serves. */
+    /** Starts a cluster with short node sessions and blocks until it is ready. */
     static TestCluster start(Path directory) throws Exception {
         return start(directory, Network.ofLinks(), SHORT_SESSIONS, Party.OF_A_KIND);
     }
 
     /**
-     * Starts everything; returns when it serves.
+     * Starts a cluster and blocks until it is ready.
      *
-     * @param settingsOfNodes options of {@code headrace server}
-     * @param nodes how many nodes are started; the others may be later
+     * @param settingsOfNodes options for {@code headrace server}
+     * @param nodes the number of nodes to start; the rest can be started later
      */
     static TestCluster start(Path directory, Network network, List<String> settingsOfNodes, int nodes)
             throws Exception {
@@ -196,7 +196,7 @@ final class TestCluster implements AutoCloseable {
         return health;
     }
 
-    /** Kills processes, and starts them again with empty directories. */
+    /** Kills processes and restarts them with empty directories. */
     void crashAndWipe(List<Party> victims) throws Exception {
         victims.forEach(victim -> process(victim).kill());
         for (Party victim : victims) {
@@ -278,13 +278,13 @@ final class TestCluster implements AutoCloseable {
         return process;
     }
 
-    /** Starts a process that does not run; returns when it serves. */
+    /** Starts a stopped process and blocks until it is serving. */
     void start(Party party) throws Exception {
         begin(party);
         awaitServing(party);
     }
 
-    /** Starts a process that does not run. */
+    /** Starts a stopped process without waiting for it. */
     void begin(Party party) throws IOException {
         List<String> arguments =
                 switch (party.kind()) {
@@ -370,24 +370,25 @@ final class TestCluster implements AutoCloseable {
                 .collect(Collectors.joining(","));
     }
 
-    /** ZooKeeper as this process finds it. */
+    /** Returns the ZooKeeper connect string for the test process. */
     private String zooKeeper() {
         return Party.all(Kind.ZOOKEEPER)
                 .map(member -> "127.0.0.1:" + port(member, 0))
                 .collect(Collectors.joining(","));
     }
 
-    /** Waits until a process does what it is there for. */
+    /** Waits until a process is ready and has joined the cluster. */
     void awaitServing(Party party) throws Exception {
         process(party).awaitReadyLine();
         switch (party.kind()) {
             case ZOOKEEPER -> eventually(party + " has joined the ensemble", () -> hasJoined(party));
             case BOOKIE -> {}
-            case NODE -> awaitView(party + " is known", view -> view.nodes().containsKey(party.host()));
+            case NODE ->
+                awaitView(party + " is registered", view -> view.nodes().containsKey(party.host()));
         }
     }
 
-    /** Whether a server of ZooKeeper follows a leader, or is one. */
+    /** Returns whether a ZooKeeper server is a leader or follower. */
     private boolean hasJoined(Party member) {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port(member, 0)), 1_000);
@@ -399,12 +400,12 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Waits until others take a node for ended. */
+    /** Waits until a node has left the cluster view. */
     void awaitGone(Party node) throws Exception {
-        awaitView(node + " is gone", view -> !view.nodes().containsKey(node.host()));
+        awaitView(node + " has left the cluster", view -> !view.nodes().containsKey(node.host()));
     }
 
-    /** Waits until ZooKeeper knows the cluster to be so. */
+    /** Waits until the cluster view in ZooKeeper satisfies the predicate. */
     void awaitView(String what, Predicate<ClusterView> expected) throws Exception {
         eventually(what, () -> {
             try {
@@ -415,7 +416,7 @@ final class TestCluster implements AutoCloseable {
                 }
                 return expected.test(connected.view());
             } catch (ClusterException e) {
-                forgetAdmin(); // its server has just ended
+                forgetAdmin(); // the connected ZooKeeper server has stopped
                 return false;
             } catch (InterruptedException e) {
                 throw new IllegalStateException(e);
@@ -430,7 +431,7 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Runs {@code headrace cluster} with these arguments; returns what it prints. */
+    /** Runs {@code headrace cluster} with the given arguments and returns its output. */
     String command(String... arguments) throws Exception {
         List<String> all = new ArrayList<>(List.of("cluster"));
         all.addAll(List.of(arguments));
@@ -441,7 +442,7 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Starts a node that must not start; returns what it says. */
+    /** Starts a node, asserts that startup fails, and returns its error output. */
     String refused(String... arguments) throws Exception {
         List<String> all = new ArrayList<>(List.of(
                 "server",
@@ -459,7 +460,7 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** A client that knows all controllers, and that waits for longer than any fault lasts. */
+    /** Creates a client for all controllers, with a deadline that outlasts any fault. */
     HeadraceClient connect() {
         return connect(Duration.ofMinutes(2));
     }

@@ -17,17 +17,17 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** Everything that clients do to a cluster, without a pause; afterwards all of it must add up. */
+/** Runs all client workloads continuously against a cluster, and verifies their results at the end. */
 final class Traffic implements AutoCloseable {
     private static final StreamName EVENTS = new StreamName("cluster", "events");
     private static final StreamName COMMITS = new StreamName("cluster", "commits");
     private static final TableName TABLE = new TableName("cluster", "table");
     private static final long PATIENCE_SECONDS = 240;
 
-    /** Long enough for several flushes and disk checks to meet the outage. */
+    /** Long enough for several flushes and disk checks to hit the outage. */
     private static final long OUTAGE_SECONDS = 4;
 
-    /** Longer than any fault: whatever happens, an operation is to succeed in the end. */
+    /** The deadline outlasts any fault, so every operation must eventually succeed. */
     private static final WriterOptions PATIENT = WriterOptions.defaults().withDeadline(Duration.ofMinutes(5));
 
     private final HeadraceClient client;
@@ -37,11 +37,11 @@ final class Traffic implements AutoCloseable {
     private final Workload transactions;
 
     /**
-     * Traffic that is not started yet.
+     * Creates the workloads without starting them.
      *
-     * @param writing the client of those who write
-     * @param looking the client of those who read in a group, and of the table
-     * @param others further clients, each with a stream of its own
+     * @param writing the client for the event and transaction workloads
+     * @param looking the client for the reader group and table workloads
+     * @param others additional clients, each with a separate stream
      * @param slowdown divides all rates; 1 gives about 2,000 events per second
      */
     Traffic(HeadraceClient writing, HeadraceClient looking, List<EventClient> others, int slowdown) {
@@ -74,7 +74,9 @@ final class Traffic implements AutoCloseable {
         workloads.forEach(Workload::begin);
     }
 
-    /** Waits for progress of the reactive client. The other clients may wait for a suspended node until it resumes. */
+    /**
+     * Waits for the reactive client to make progress. The other clients may block on a suspended node until it resumes.
+     */
     void awaitProgress() throws InterruptedException {
         awaitProgress(reactive);
     }
@@ -83,13 +85,13 @@ final class Traffic implements AutoCloseable {
         awaitProgress(workloads);
     }
 
-    /** Lets a fault last during which the cluster need not be available. */
+    /** Keeps the workloads running for a fixed time without requiring progress. */
     void runDuringOutage() throws InterruptedException {
         TimeUnit.SECONDS.sleep(OUTAGE_SECONDS);
         workloads.forEach(Workload::assertNotBroken);
     }
 
-    /** Waits until everything has that is between clients and owners of partitions: nodes need not reach each other for it. */
+    /** Waits for progress in the workloads that do not require inter-node communication. */
     void awaitProgressWithoutBus() throws InterruptedException {
         awaitProgress(reactive.stream().filter(load -> load != transactions).toList());
     }
@@ -102,40 +104,40 @@ final class Traffic implements AutoCloseable {
             loads.forEach(Workload::assertNotBroken);
             goals.entrySet().removeIf(goal -> goal.getKey().successes() >= goal.getValue());
             if (System.nanoTime() > deadline) {
-                throw new AssertionError("no progress for " + PATIENCE_SECONDS + " s with "
+                throw new AssertionError("no progress for " + PATIENCE_SECONDS + " s in "
                         + goals.keySet().stream().map(Workload::name).toList());
             }
             TimeUnit.MILLISECONDS.sleep(20);
         }
     }
 
-    /** Forgets failures and pauses. */
+    /** Resets the failure and pause statistics. */
     void count() {
         workloads.forEach(Workload::count);
     }
 
-    /** Since {@link #count()}, whatever has failed was done when it was tried again. */
+    /** Asserts that every operation that failed since {@link #count()} succeeded on its first retry. */
     void assertNothingFailedTwice() {
         workloads.forEach(load -> assertThat(load.hasFailedTwice())
                 .as("%s failed twice", load.name())
                 .isFalse());
     }
 
-    /** The longest pauses since {@link #count()}. */
+    /** Returns each workload's longest pause since {@link #count()}. */
     String pauses() {
         return workloads.stream()
                 .map(load -> load.name() + " " + load.longestPauseMillis())
                 .collect(Collectors.joining(", "));
     }
 
-    /** How much has been done. */
+    /** Returns the number of successful operations per workload. */
     String totals() {
         return workloads.stream()
                 .map(load -> load.name() + " " + load.successes())
                 .collect(Collectors.joining(", "));
     }
 
-    /** Stops, and waits for the operations in flight. */
+    /** Stops the workloads and waits for in-flight operations. */
     void finish() throws InterruptedException {
         close();
         for (Workload load : workloads) {
@@ -143,7 +145,7 @@ final class Traffic implements AutoCloseable {
         }
     }
 
-    /** Stops and checks that everything acknowledged is there, once, in order and whole. */
+    /** Stops the workloads and verifies that all acknowledged data is stored intact, exactly once and in order. */
     void check() throws Exception {
         finish();
         for (Workload load : workloads) {

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Transactions of some events with different keys: of each all is there or nothing, and all of those committed. */
+/** Writes multi-key transactions, and verifies that each is atomic and that all committed ones are stored. */
 final class Transacting extends Workload {
     private static final int PARTS = 3;
 
@@ -54,7 +54,7 @@ final class Transacting extends Workload {
                 committed.add(number);
                 succeeded();
             } catch (HeadraceException e) {
-                failed(); // what became of it is not known: all of it is there, or nothing
+                failed(); // outcome unknown; it must still be atomic
             }
             throttle(10);
         }

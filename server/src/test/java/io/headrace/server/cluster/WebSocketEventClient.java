@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Publishes numbered events over a WebSocket. After a failure it sends the event again, to the next node. */
+/** Publishes numbered events over a WebSocket. After a failure, it resends the event to the next node. */
 final class WebSocketEventClient implements EventClient {
     private static final Logger LOG = LoggerFactory.getLogger(WebSocketEventClient.class);
     private static final long RESPONSE_SECONDS = 20;
@@ -69,11 +69,11 @@ final class WebSocketEventClient implements EventClient {
                 return true;
             }
             assertThat(response.getLong("last", sequence))
-                    .as("last stored event of the producer: %s", response)
+                    .as("producer's last stored event: %s", response)
                     .isGreaterThanOrEqualTo(sequence - 1);
-            LOG.warn("publishing failed: {}", response);
+            LOG.warn("Publish failed: {}", response);
         } catch (ExecutionException | TimeoutException e) {
-            LOG.debug("the node is unreachable", e);
+            LOG.debug("Node is unreachable", e);
         }
         disconnect();
         return false;

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 
-/** Something that clients do all the time, and that must add up in the end. */
+/** A continuous client workload whose results are verified at the end of a test. */
 abstract class Workload {
     private static final long END_MINUTES = 4;
 
@@ -29,10 +29,10 @@ abstract class Workload {
     private int slowdown = 1;
 
     /**
-     * A workload that has not begun.
+     * Creates a workload without starting it.
      *
-     * @param pace how many successes show that it goes on everywhere
-     * @param clients how many do it at the same time
+     * @param pace the number of successes that proves progress on all segments
+     * @param clients the number of concurrent clients
      */
     Workload(String name, int pace, int clients) {
         this.name = name;
@@ -44,10 +44,10 @@ abstract class Workload {
         void run() throws Exception;
     }
 
-    /** Begins, with as many calls of {@link #run} as there are to be threads. */
+    /** Starts the workload, calling {@link #run} once per thread. */
     abstract void begin();
 
-    /** Says what is wrong with what was done; called once, when all threads have ended. */
+    /** Verifies the results. Called once, after all threads have exited. */
     abstract void check() throws Exception;
 
     final void run(Work work) {
@@ -65,7 +65,7 @@ abstract class Workload {
         thread.start();
     }
 
-    /** Asks the threads to end. */
+    /** Signals the threads to stop. */
     final void stop() {
         stopped = true;
     }
@@ -77,7 +77,7 @@ abstract class Workload {
     final void awaitEnd() throws InterruptedException {
         for (Thread thread : threads) {
             thread.join(TimeUnit.MINUTES.toMillis(END_MINUTES));
-            assertThat(thread.isAlive()).as("%s still at work", name).isFalse();
+            assertThat(thread.isAlive()).as("%s is still running", name).isFalse();
         }
         assertNotBroken();
     }
@@ -104,12 +104,12 @@ abstract class Workload {
         longestPause.accumulateAndGet(now - lastNanos.getAndSet(now), Math::max);
     }
 
-    /** It is not known what became of an operation, or it was not done: that may happen. */
+    /** Records a tolerated failure: the operation was not applied, or its outcome is unknown. */
     final void failed() {
         mostFailedInARow.accumulateAndGet(failedInARow.incrementAndGet(), Math::max);
     }
 
-    /** What must never happen. */
+    /** Records a fatal error, which fails the test. */
     final void broken(Throwable cause) {
         broken.compareAndSet(null, cause);
     }
@@ -129,12 +129,12 @@ abstract class Workload {
         return successes.get();
     }
 
-    /** How far it must come to have gone on. */
+    /** Returns the success count that the workload must reach to prove progress. */
     final long goal() {
         return successes.get() + scaled(pace);
     }
 
-    /** Forgets failures and pauses. */
+    /** Resets the failure and pause statistics. */
     final void count() {
         failedInARow.set(0);
         mostFailedInARow.set(0);
@@ -142,12 +142,12 @@ abstract class Workload {
         lastNanos.set(System.nanoTime());
     }
 
-    /** Whether, since {@link #count()}, an operation has failed again when it was repeated. */
+    /** Returns whether a retry has failed since {@link #count()}. */
     final boolean hasFailedTwice() {
         return mostFailedInARow.get() > clients;
     }
 
-    /** Between two successes since {@link #count()}, in milliseconds. */
+    /** Returns the longest interval between two successes since {@link #count()}, in milliseconds. */
     final long longestPauseMillis() {
         return TimeUnit.NANOSECONDS.toMillis(Math.max(longestPause.get(), System.nanoTime() - lastNanos.get()));
     }

@@ -117,7 +117,7 @@ final class BundleTest {
         assertThat(exitCode).as(err.toString(StandardCharsets.UTF_8)).isZero();
         assertThat(out.toString(StandardCharsets.UTF_8))
                 .contains("wrote " + file)
-                .doesNotContain("without");
+                .doesNotContain("omitted");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
         Map<String, String> texts = unpack(file);
@@ -148,7 +148,7 @@ final class BundleTest {
         assertThat(texts.get("metrics.txt")).contains("headrace_node_ready");
         assertThat(texts.get("threads.txt")).contains("vert.x-eventloop-thread-0", "at java.");
         assertThat(texts.get("heap.txt")).contains("java.lang.String", "Total ");
-        assertThat(texts.get("doctor.txt")).contains("it is s3://***@bucket/prefix", " problems, ");
+        assertThat(texts.get("doctor.txt")).contains("s3://***@bucket/prefix", " problems, ");
         assertThat(texts.get("data-directory.txt")).contains("files, ", "lock\n");
         assertThat(texts.get("server.log")).isEqualTo("INFO ready\nWARN refused password=***\n");
     }
@@ -165,13 +165,13 @@ final class BundleTest {
         };
         assertThat(run(Map.of(), options)).isZero();
         assertThat(out.toString(StandardCharsets.UTF_8))
-                .contains("without health.json: nothing comes from http://127.0.0.1:1/health (")
-                .contains("without data-directory.txt: there is no " + temporary.resolve("none"))
-                .contains("without server.log: ");
+                .contains("omitted health.json: cannot fetch http://127.0.0.1:1/health (")
+                .contains("omitted data-directory.txt: " + temporary.resolve("none") + " does not exist")
+                .contains("omitted server.log: ");
         assertThat(unpack(file)).containsKeys("doctor.txt", "here.json", "threads.txt.missing", "server.log.missing");
-        // A file that is there is not touched.
+        // An existing file is not overwritten.
         assertThat(run(Map.of(), options)).isEqualTo(1);
-        assertThat(err.toString(StandardCharsets.UTF_8)).contains("there is a file " + file + " already");
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("file " + file + " already exists");
     }
 
     @Test

@@ -1,6 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
-/** {@code headrace debug bundle}, and what the HTTP port tells for it. */
+/** Tests for {@code headrace debug bundle} and the HTTP endpoints that it uses. */
 @NullMarked
 package io.headrace.server.debug;
 

@@ -29,7 +29,7 @@ final class DemoDataTest {
         assertThat(EditFacts.of(edits))
                 .contains("en.wikipedia: 11,549 edits")
                 .contains("Wikipedia:Vandalismusmeldung in de.wikipedia: 33 edits")
-                .contains("15,420 edits, 39 % of all")
+                .contains("15,420 edits, 39 % of total")
                 .contains("9,385,573 bytes added, 394,298 removed");
     }
 

@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The demonstration sees what a server would lose, exchange or repeat. */
+/** Verifies that the demo detects lost, reordered and duplicated events. */
 final class DemoIT {
     private final ByteArrayOutputStream output = new ByteArrayOutputStream();
     private final List<Edit> edits = WikipediaEdits.all();
@@ -34,10 +34,10 @@ final class DemoIT {
             Endpoint controller = server.awaitController();
 
             assertThat(run(controller, edits)).isTrue();
-            assertThat(text()).contains("Every edit came back once", "busiest wiki");
+            assertThat(text()).contains("Every edit was read exactly once", "busiest wiki");
 
             assertThat(run(controller, lost)).isFalse();
-            assertThat(text()).contains("FAILED", "missing: 1").doesNotContain("Every edit came back once");
+            assertThat(text()).contains("FAILED", "missing: 1").doesNotContain("Every edit was read exactly once");
 
             assertThat(run(controller, exchangedInOneWiki(edits))).isFalse();
             assertThat(text()).contains("FAILED", "out of order in en.wikipedia");
@@ -47,7 +47,7 @@ final class DemoIT {
         }
     }
 
-    /** The first edit of a wiki and the next one of the same, each in the other's place. */
+    /** Returns a copy with the first two edits of one wiki swapped. */
     static List<Edit> exchangedInOneWiki(List<Edit> edits) {
         List<Edit> exchanged = new ArrayList<>(edits);
         int next = 1;

@@ -72,19 +72,19 @@ final class DoctorTest {
     @Test
     void theMachine() {
         MachineChecks.java(11, findings);
-        found(Level.PROBLEM, "java", "install a JDK 17 or newer");
+        found(Level.PROBLEM, "java", "install JDK 17 or newer");
         MachineChecks.java(21, findings);
-        found(Level.OK, "java", "this is Java 21");
+        found(Level.OK, "java", "Java 21");
         MachineChecks.memory(900L << 20, 1L << 30, findings);
         found(Level.PROBLEM, "memory", "-XX:MaxDirectMemorySize=1156m");
         MachineChecks.memory(320L << 20, 1L << 30, findings);
         found(Level.OK, "memory", "1024 MiB");
         MachineChecks.allMemory(2L << 30, 1L << 30, findings);
-        found(Level.WARNING, "all memory", "a smaller -Xmx");
+        found(Level.WARNING, "total memory", "a smaller -Xmx");
         MachineChecks.allMemory(2L << 30, 3L << 30, findings);
-        found(Level.OK, "all memory", "3072 MiB");
+        found(Level.OK, "total memory", "3072 MiB");
         MachineChecks.openFiles(1_024, 4_096, findings);
-        found(Level.PROBLEM, "open files", "raise it to 14336");
+        found(Level.PROBLEM, "open files", "raise the limit to at least 14336");
         MachineChecks.openFiles(8_048, 4_096, findings);
         found(Level.WARNING, "open files", "lower --connections to 2000");
         MachineChecks.openFiles(65_536, 4_096, findings);
@@ -100,16 +100,16 @@ final class DoctorTest {
                 settings("security", "on", "tls-certificate", file, "advertised-http", "proxy.example.org:443");
         Instant now = Instant.now();
         CertificateChecks.run(fitting, now, findings);
-        found(Level.OK, "tls certificate", "for node1.example.org, 127.0.0.1, until");
+        found(Level.OK, "tls certificate", "valid for node1.example.org, 127.0.0.1 until");
         CertificateChecks.run(fitting, now.plus(Duration.ofDays(725)), findings);
         found(Level.WARNING, "tls certificate", "expires at");
         CertificateChecks.run(fitting, now.plus(Duration.ofDays(735)), findings);
-        found(Level.PROBLEM, "tls certificate", "has expired");
+        found(Level.PROBLEM, "tls certificate", "expired at");
         CertificateChecks.run(
                 settings("security", "on", "tls-certificate", file, "advertised-store", "store.example.org:1"),
                 now,
                 findings);
-        found(Level.PROBLEM, "tls certificate", "but others are sent to store.example.org,");
+        found(Level.PROBLEM, "tls certificate", "but the server advertises store.example.org,");
         CertificateChecks.run(
                 settings(
                         "security",
@@ -124,38 +124,38 @@ final class DoctorTest {
                         "10.0.0.2:1"),
                 now,
                 findings);
-        found(Level.PROBLEM, "cluster certificate", "but others are sent to 10.0.0.2,");
+        found(Level.PROBLEM, "cluster certificate", "but the server advertises 10.0.0.2,");
         CertificateChecks.run(settings("security", "on", "tls-certificate", file + ".missing"), now, findings);
-        found(Level.PROBLEM, "tls certificate", "cannot be used");
+        found(Level.PROBLEM, "tls certificate", "cannot load");
     }
 
     @Test
     void theDataDirectory() throws IOException {
         DirectoryChecks.run(directory.resolve("new/data"), findings);
         found(Level.OK, "data directory", "can be created");
-        assertThat(findings.all()).extracting(Finding::check).contains("file system", "free room", "fsync");
+        assertThat(findings.all()).extracting(Finding::check).contains("file system", "free space", "fsync");
         DirectoryChecks.run(Files.createFile(directory.resolve("file")), findings);
         found(Level.PROBLEM, "data directory", "is a file");
         DirectoryChecks.run(Path.of("/proc/headrace"), findings);
-        found(Level.PROBLEM, "data directory", "cannot write in /proc");
+        found(Level.PROBLEM, "data directory", "cannot write to /proc");
         DirectoryChecks.kind("tmpfs", findings);
-        found(Level.WARNING, "file system", "which is memory");
+        found(Level.WARNING, "file system", "an in-memory file system");
         DirectoryChecks.kind("overlay", findings);
         found(Level.WARNING, "file system", "mount a volume");
         DirectoryChecks.kind("nfs4", findings);
-        found(Level.WARNING, "file system", "over a network");
+        found(Level.WARNING, "file system", "a network file system");
         DirectoryChecks.kind("ext4", findings);
         found(Level.OK, "file system", "ext4");
         DirectoryChecks.room(600L << 20, findings);
-        found(Level.PROBLEM, "free room", "writers wait");
+        found(Level.PROBLEM, "free space", "writers are blocked");
         DirectoryChecks.room(2L << 30, findings);
-        found(Level.WARNING, "free room", "2048 MiB");
+        found(Level.WARNING, "free space", "2048 MiB");
         DirectoryChecks.syncs(25_340, findings);
         found(Level.WARNING, "fsync", "25.3 ms");
         DirectoryChecks.syncs(240, findings);
         found(Level.OK, "fsync", "0.2 ms");
         try (var files = Files.list(directory)) {
-            assertThat(files).as("nothing is left behind").hasSize(1);
+            assertThat(files).as("temporary files are deleted").hasSize(1);
         }
     }
 
@@ -165,8 +165,8 @@ final class DoctorTest {
             String port = Integer.toString(other.getLocalPort());
             ListenChecks.run(settings("store-port", port, "bus-port", port), true, findings);
             found(Level.PROBLEM, "store port", "choose another with --store-port");
-            found(Level.PROBLEM, "bus port", "choose another with --bus-port");
-            found(Level.OK, "http port", "any that is free");
+            found(Level.PROBLEM, "bus port", "choose another port with --bus-port");
+            found(Level.OK, "http port", "any free port");
         }
         ListenChecks.run(settings("host", "192.0.2.1", "security", "open"), false, findings);
         found(Level.PROBLEM, "store port", "name an address of this machine with --host");
@@ -176,7 +176,7 @@ final class DoctorTest {
                 settings("host", "0.0.0.0", "security", "open", "advertised-host", "127.0.0.1"), false, findings);
         found(Level.PROBLEM, "advertised store", "--advertised-store or --advertised-host");
         ListenChecks.run(settings("advertised-http", "nobody.invalid:80"), false, findings);
-        found(Level.PROBLEM, "advertised http", "nobody.invalid has no address");
+        found(Level.PROBLEM, "advertised http", "cannot resolve nobody.invalid");
         found(Level.OK, "advertised controller", "127.0.0.1:0");
     }
 
@@ -189,7 +189,7 @@ final class DoctorTest {
         }
         String free = Integer.toString(TestPorts.next());
         ListenChecks.run(settings("store-port", free, "http-port", free), false, findings);
-        found(Level.PROBLEM, "http port", "is another port of this server, too");
+        found(Level.PROBLEM, "http port", "is already assigned to another listener");
     }
 
     @Test
@@ -198,7 +198,7 @@ final class DoctorTest {
             String store = Integer.toString(server.storePort());
             String http = Integer.toString(server.http().getPort());
             ListenChecks.run(settings("store-port", store, "http-port", http), false, findings);
-            found(Level.WARNING, "store port", "a server of Headrace runs here");
+            found(Level.WARNING, "store port", "a Headrace server is already running");
             assertThat(findings.isHealthy()).as(findings.toTable()).isTrue();
             ListenChecks.run(settings("store-port", store), false, findings);
             found(Level.PROBLEM, "store port", "stop the program that has it");
@@ -226,7 +226,7 @@ final class DoctorTest {
             assertThat(all.toJson().getJsonArray("findings").getJsonObject(0).getString("check"))
                     .isEqualTo("controller");
             ClientChecks.run(new Endpoint("127.0.0.1", server.storePort()), Optional.empty(), findings);
-            found(Level.PROBLEM, "controller", "does not answer as a controller does");
+            found(Level.PROBLEM, "controller", "controller request to 127.0.0.1:" + server.storePort() + " failed");
         }
     }
 
@@ -251,10 +251,10 @@ final class DoctorTest {
                 ClientChecks.run(controller, Optional.empty(), findings);
             }
             answering.join();
-            found(Level.PROBLEM, "store", "what listens there is no segment store");
-            found(Level.PROBLEM, "listed controller", "127.0.0.1:" + closed + ", and from here that fails: refused");
+            found(Level.PROBLEM, "store", "the peer is not a segment store");
+            found(Level.PROBLEM, "listed controller", "127.0.0.1:" + closed + " is unreachable: refused");
             ClientChecks.run(controller, Optional.empty(), findings);
-            found(Level.PROBLEM, "store", "from here that fails: refused correct --advertised-store");
+            found(Level.PROBLEM, "store", "is unreachable: refused correct --advertised-store");
         }
     }
 
@@ -264,11 +264,12 @@ final class DoctorTest {
                 try (Socket socket = stranger.accept()) {
                     socket.getOutputStream()
                             .write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-                    socket.getInputStream().readNBytes(16); // the whole greeting, or closing would be a reset
+                    // Consume the entire Hello, or closing would reset the connection.
+                    socket.getInputStream().readNBytes(16);
                 }
             }
         } catch (IOException e) {
-            // closed: the test has seen enough
+            // Expected when the test closes the socket.
         }
     }
 
@@ -279,9 +280,9 @@ final class DoctorTest {
     @Test
     void aLoopbackAddressIsNoAddressForOthers() {
         ClientChecks.told("store", REMOTE, LOCAL, Optional.empty(), "advertised-store", findings);
-        found(Level.PROBLEM, "store", "which is their own machine");
+        found(Level.PROBLEM, "store", "a local address that remote clients cannot reach");
         ClientChecks.told("store", LOCAL, LOCAL, Optional.empty(), "advertised-store", findings);
-        found(Level.OK, "store", "only programs on this machine");
+        found(Level.OK, "store", "only from this machine");
     }
 
     @Test
@@ -293,36 +294,36 @@ final class DoctorTest {
             closed = open.getLocalPort();
             ClusterAdmin.Bookie one = new ClusterAdmin.Bookie("b1", Optional.of(here), false);
             ClusterChecks.bookies(List.of(one, new ClusterAdmin.Bookie("b2", Optional.of(here), true)), two, findings);
-            found(Level.OK, "bookie", here + " is there");
-            found(Level.WARNING, "bookie", "its disk is full");
-            found(Level.PROBLEM, "bookies", "there are 1 that take data, and 2/2/2 needs 2");
+            found(Level.OK, "bookie", here + " is reachable");
+            found(Level.WARNING, "bookie", "its disk is probably full");
+            found(Level.PROBLEM, "bookies", "1 writable, but 2/2/2 requires 2");
             ClusterChecks.bookies(List.of(one, one), two, findings);
-            found(Level.WARNING, "bookies", "when one ends, writing ends");
+            found(Level.WARNING, "bookies", "writes stop if one bookie fails");
             NodeInfo node = new NodeInfo("n1", here, here, here, here, EnumSet.of(Role.GATEWAY), 1);
             ClusterChecks.address(node, "event bus", here, "advertised-bus", 2, findings);
-            found(Level.WARNING, "n1, event bus", "if not all 2 nodes");
+            found(Level.WARNING, "n1, event bus", "unless all 2 nodes");
             ClusterChecks.roles(Map.of("n1", node), findings);
-            found(Level.PROBLEM, "nodes", "no node that lives is a controller");
+            found(Level.PROBLEM, "nodes", "no live controller node");
         }
         Endpoint gone = new Endpoint("127.0.0.1", closed);
         ClusterChecks.bookies(List.of(new ClusterAdmin.Bookie("b3", Optional.of(gone), false)), two, findings);
-        found(Level.PROBLEM, "bookie", "b3 cannot be reached from here at " + gone);
+        found(Level.PROBLEM, "bookie", "b3 is unreachable at " + gone);
         ClusterChecks.missing(List.of("b4", "b5"), Set.of("b4"), findings);
-        found(Level.WARNING, "bookie", "b5 is not there");
-        found(Level.PROBLEM, "bookie", "b4 is not there");
+        found(Level.WARNING, "bookie", "b5 is not running");
+        found(Level.PROBLEM, "bookie", "b4 is not running");
         NodeInfo node = new NodeInfo("n2", gone, gone, gone, gone, EnumSet.allOf(Role.class), 1);
         ClusterChecks.address(node, "store", gone, "advertised-store", 2, findings);
-        found(Level.PROBLEM, "n2, store", "correct --advertised-store or --advertised-host of that node");
+        found(Level.PROBLEM, "n2, store", "correct --advertised-store or --advertised-host on that node");
         ClusterChecks.disk(node.refusing(Set.of("segments-1")), findings);
         found(Level.PROBLEM, "n2, disk", "segments-1");
         ClusterChecks.noticed(
                 "n3", new ClusterAdmin.Noticed(-90_000, Map.of("n2", gone + ": refused"), List.of(), 0), findings);
         found(Level.PROBLEM, "n3, clock", "is 90 s behind ZooKeeper's");
-        found(Level.PROBLEM, "n3, event bus", "it cannot reach n2 at " + gone);
+        found(Level.PROBLEM, "n3, event bus", "cannot reach n2 at " + gone);
         ClusterChecks checks = new ClusterChecks(settings(), Optional.empty());
         checks.run("127.0.0.1:" + closed, findings);
-        found(Level.PROBLEM, "ZooKeeper", "cannot be reached: refused");
-        found(Level.PROBLEM, "long-term storage", "none is named");
+        found(Level.PROBLEM, "ZooKeeper", "is unreachable: refused");
+        found(Level.PROBLEM, "long-term storage", "not configured");
         checks.storage(true, findings);
         found(Level.WARNING, "long-term storage", "--tier2");
     }
@@ -350,14 +351,14 @@ final class DoctorTest {
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"))) {
             eventually(() -> Probe.connect(alone).isEmpty());
             new ClusterChecks(settings(), Optional.empty()).run(alone + "," + ensemble.connectString(), findings);
-            found(Level.PROBLEM, "ZooKeeper", alone + " serves no clients");
-            found(Level.OK, "ZooKeeper", ensemble.connectString() + " is there");
+            found(Level.PROBLEM, "ZooKeeper", alone + " is not serving clients");
+            found(Level.OK, "ZooKeeper", ensemble.connectString() + " is reachable");
         } finally {
             withoutMajority.close();
         }
     }
 
-    /** Who only looks at a cluster does not say on how many bookies its logs are. */
+    /** Operators usually omit {@code --bookies} when inspecting a cluster. */
     @Test
     void copiesAreThoseOfTheClusterUnlessTheSettingsSayMore() {
         Quorums two = new Quorums(2, 2, 2);
@@ -369,7 +370,7 @@ final class DoctorTest {
         found(Level.WARNING, "copies", "such as --bookies 2/2/2");
         ClusterChecks told = new ClusterChecks(settings("bookies", "2/2/2"), Optional.empty());
         assertThat(told.quorums(Optional.of(two), findings)).isEqualTo(two);
-        found(Level.OK, "copies", "--bookies is 2/2/2, as for the newest log");
+        found(Level.OK, "copies", "--bookies is 2/2/2, matching the newest log");
         assertThat(told.quorums(Optional.of(three), findings)).isEqualTo(two);
     }
 }

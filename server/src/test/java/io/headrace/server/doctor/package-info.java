@@ -1,6 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
-/** Each finding of {@code headrace doctor}, by itself. */
+/** Tests for the individual {@code headrace doctor} checks. */
 @NullMarked
 package io.headrace.server.doctor;
 

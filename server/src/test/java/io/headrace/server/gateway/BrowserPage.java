@@ -20,7 +20,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A page in a headless Chromium that scripts are run in, over the browser's own protocol. */
+/** Drives a page in headless Chromium over the DevTools protocol. */
 final class BrowserPage implements AutoCloseable {
     private static final long PATIENCE_SECONDS = 60;
 
@@ -36,7 +36,7 @@ final class BrowserPage implements AutoCloseable {
         this.socket = HTTP.newWebSocketBuilder().buildAsync(page, new Answers()).join();
     }
 
-    /** The command that starts a browser with a page, for one test: its data goes into a directory of that. */
+    /** Returns the command line that opens a page in a browser with a per-test data directory. */
     static List<String> command(Path browser, Path data, String page, String... more) {
         List<String> command = new ArrayList<>(List.of(
                 browser.toString(),
@@ -50,7 +50,7 @@ final class BrowserPage implements AutoCloseable {
                 "--no-first-run",
                 "--user-data-dir=" + data));
         if (System.getProperty("user.name").equals("root")) {
-            command.add("--no-sandbox"); // without which it does not start as root
+            command.add("--no-sandbox"); // required to run as root
         }
         command.addAll(Arrays.asList(more));
         command.add(page);
@@ -66,11 +66,11 @@ final class BrowserPage implements AutoCloseable {
                         data,
                         page.toString(),
                         "--remote-debugging-port=0",
-                        // The authority of a server that has made its own certificate is new to every browser.
+                        // The browser does not trust the server's generated CA.
                         "--ignore-certificate-errors"));
         try {
             BrowserPage opened = new BrowserPage(program, address(program, data.resolve("DevToolsActivePort"), page));
-            // The browser lists a page that is still on its way; until it is there, scripts run in an empty one.
+            // The browser lists a page before it has loaded; until then, scripts run in a blank page.
             opened.await("location.href !== 'about:blank' && document.readyState === 'complete'");
             return opened;
         } catch (Exception | Error e) {
@@ -79,7 +79,7 @@ final class BrowserPage implements AutoCloseable {
         }
     }
 
-    /** Where the page is driven from: the browser writes down its port, and lists its pages there. */
+    /** Returns the page's debugger URL, using the DevTools port that the browser writes to a file. */
     private static URI address(OutsideProgram program, Path port, URI page) throws Exception {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
         while (System.nanoTime() < deadline) {
@@ -97,10 +97,10 @@ final class BrowserPage implements AutoCloseable {
             }
             TimeUnit.MILLISECONDS.sleep(50);
         }
-        throw new IOException("the browser shows no page; it has printed:\n" + program);
+        throw new IOException("browser did not open the page; output:\n" + program);
     }
 
-    /** Runs a script in the page; returns what it evaluates to, or what that promises. */
+    /** Evaluates a script in the page and returns its result, awaiting it if it is a promise. */
     @Nullable
     Object evaluate(String script) throws InterruptedException {
         JsonObject result = command(
@@ -115,7 +115,7 @@ final class BrowserPage implements AutoCloseable {
         return result.getJsonObject("result").getValue("value");
     }
 
-    /** Shows the page as a machine with such a screen would. */
+    /** Emulates a screen with the given color scheme and size. */
     void show(boolean dark, int width, int height) throws InterruptedException {
         command(
                 "Emulation.setEmulatedMedia",
@@ -135,7 +135,7 @@ final class BrowserPage implements AutoCloseable {
                         .put("mobile", false));
     }
 
-    /** A picture of what is seen, as WebP. */
+    /** Captures a screenshot in WebP format. */
     byte[] picture() throws InterruptedException {
         String data = command(
                         "Page.captureScreenshot",
@@ -144,29 +144,29 @@ final class BrowserPage implements AutoCloseable {
         return Base64.getDecoder().decode(data);
     }
 
-    /** Presses a key as somebody would, such as {@code /} or {@code Enter}. */
+    /** Simulates a key press, such as {@code /} or {@code Enter}. */
     void press(String key) throws InterruptedException {
         JsonObject pressed = new JsonObject().put("type", "keyDown").put("key", key);
         command("Input.dispatchKeyEvent", key.length() == 1 ? pressed.put("text", key) : pressed);
         command("Input.dispatchKeyEvent", new JsonObject().put("type", "keyUp").put("key", key));
     }
 
-    /** Has a script run before those of each page that is loaded from now on. */
+    /** Registers a script to run before the page's own scripts on every subsequent load. */
     void addFirst(String script) throws InterruptedException {
         command("Page.enable", new JsonObject());
         command("Page.addScriptToEvaluateOnNewDocument", new JsonObject().put("source", script));
     }
 
-    /** Loads the page anew, and nothing of it from a cache. */
+    /** Reloads the page, bypassing the cache. */
     void reload() throws InterruptedException {
         evaluate("document.documentElement.dataset.isOld = ''");
         command("Page.reload", new JsonObject().put("ignoreCache", true));
         await("document.readyState === 'complete' && !('isOld' in document.documentElement.dataset)");
     }
 
-    /** What the scripts of the page have in memory and still use. */
+    /** Returns the page's live JavaScript heap size. */
     long memoryBytes() throws InterruptedException {
-        // What a first collection frees may hold more.
+        // Objects freed by the first collection may have retained others.
         command("HeapProfiler.collectGarbage", new JsonObject());
         command("HeapProfiler.collectGarbage", new JsonObject());
         return command("Runtime.getHeapUsage", new JsonObject()).getLong("usedSize");
@@ -178,7 +178,7 @@ final class BrowserPage implements AutoCloseable {
         socket.sendText(command.encode(), true).join();
         JsonObject answer = answers.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
         if (answer == null || answer.getInteger("id") != lastId || answer.containsKey("error")) {
-            throw new AssertionError("no answer to " + command + " but " + answer);
+            throw new AssertionError("expected a response to " + command + ", got " + answer);
         }
         return answer.getJsonObject("result", new JsonObject());
     }
@@ -189,7 +189,7 @@ final class BrowserPage implements AutoCloseable {
         while (!Boolean.TRUE.equals(evaluate(script))) {
             if (System.nanoTime() > deadline) {
                 throw new AssertionError(
-                        script + " does not become true; the page says\n" + evaluate("document.body.innerText"));
+                        "timed out waiting for " + script + "; page text:\n" + evaluate("document.body.innerText"));
             }
             TimeUnit.MILLISECONDS.sleep(50);
         }
@@ -209,7 +209,7 @@ final class BrowserPage implements AutoCloseable {
             text.append(part);
             if (isLast) {
                 JsonObject message = new JsonObject(text.toString());
-                // Others are about what happens to the page.
+                // Messages without an ID are page events.
                 if (message.containsKey("id")) {
                     answers.add(message);
                 }

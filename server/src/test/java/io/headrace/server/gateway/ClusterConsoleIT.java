@@ -8,10 +8,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The console of a node of a cluster shows all nodes, and moves partitions between them. */
+/** Tests that the console of a cluster node lists all nodes and moves partitions between them. */
 @Timeout(600)
 final class ClusterConsoleIT {
-    private static final String EVERYTHING_IN_PLACE = "Every partition is where it should be.";
+    private static final String EVERYTHING_IN_PLACE = "All partitions are on their assigned nodes.";
 
     @TempDir
     Path temporary;
@@ -42,16 +42,16 @@ final class ClusterConsoleIT {
                 page.await("[...document.querySelectorAll('tbody tr')].some(row => row.cells[4]?.innerText === '0'"
                         + " && row.cells[5].innerText === '')");
                 page.sees(EVERYTHING_IN_PLACE);
-                page.click("Use again");
+                page.click("Undrain");
                 page.await(nodes("row.cells[5].innerText.includes('serving')"));
 
-                page.click("Examine");
-                page.sees("checks are good");
+                page.click("Run checks");
+                page.sees("checks passed");
             }
         }
     }
 
-    /** A condition that all three nodes fulfil. */
+    /** Returns a script that checks a condition on all three node rows. */
     private static String nodes(String condition) {
         return "document.querySelectorAll('tbody tr').length === 3 && [...document.querySelectorAll('tbody tr')].every(row => "
                 + condition + ")";

@@ -26,19 +26,19 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The console as somebody uses it, in a real browser. Where there is none the tests are left out. All views are checked by axe-core,
- * too, if {@code npm ci} was called in {@code verticles/console}. With {@code -Dheadrace.pictures=true} the pictures in
- * {@code docs/console} are made anew.
+ * End-to-end console tests in a real browser; skipped if none is installed. Views are also checked with axe-core if
+ * {@code npm ci} has been run in {@code verticles/console}. Set {@code -Dheadrace.pictures=true} to regenerate the
+ * screenshots in {@code docs/console}.
  */
 @Timeout(300)
 final class ConsoleIT {
-    /** All that the first view loads. */
+    /** Transfer size limit for the initial page load. */
     private static final int MAX_BYTES = 200_000;
 
     private static final int MANY_STREAMS = 10_000;
     private static final int CREATED_AT_A_TIME = 64;
 
-    /** A screen has fewer rows. */
+    /** Upper bound on the number of rows that fit on a screen. */
     private static final int IN_SIGHT = 100;
 
     @TempDir
@@ -54,7 +54,7 @@ final class ConsoleIT {
 
     @BeforeAll
     static void startServer() {
-        // Segments split after seconds, not minutes.
+        // Make segments split within seconds instead of minutes.
         server = TestServer.with(data, Map.of("scaling-pace", "60"));
         shop = Shop.open(server.controller());
     }
@@ -79,7 +79,7 @@ final class ConsoleIT {
 
     @Test
     void theFirstViewIsSmallAndHasTheSlowestGroup() throws Exception {
-        page.sees("All is well");
+        page.sees("Healthy");
         assertThat(page.evaluate("performance.getEntriesByType('resource').every(one => one.name.startsWith(origin))"))
                 .isEqualTo(true);
         assertThat(
@@ -93,21 +93,21 @@ final class ConsoleIT {
         page.look("overview");
         page.click("Servers");
         page.sees("streams-0 serving");
-        page.click("Examine");
+        page.click("Run checks");
         page.await("[...document.querySelectorAll('summary')].some(one => one.innerText === 'All checks')");
         page.look("servers");
 
         page.go("#/");
         page.reloadWith("unwell.js");
-        page.sees("3 things need you");
+        page.sees("3 problems need attention");
         page.sees("segments-2: both copies are corrupt.");
-        page.sees("behind: writers wait.");
+        page.sees("behind: writers are throttled.");
         page.sees("1 partition has no owner: segments-1.");
     }
 
     @Test
     void anyStreamIsFoundWithTheKeyboard() throws Exception {
-        page.sees("All is well");
+        page.sees("Healthy");
         page.press("/");
         for (String key : List.of("r", "e", "t")) {
             page.press(key);
@@ -131,14 +131,14 @@ final class ConsoleIT {
         page.click("Create stream");
         page.await("location.hash === '#/streams/tour/letters'");
         page.await("document.querySelectorAll('.now li').length === 1");
-        page.click("Split or merge by hand");
+        page.click("Scale manually");
         page.fill("segments", "3");
         page.click("Scale");
         page.await("document.querySelectorAll('.now li').length === 3");
-        page.sees("somebody asked for it");
+        page.sees("scaling was requested manually");
 
         page.click("Events");
-        page.sees("Nothing has been written yet");
+        page.sees("No events yet");
         page.look("empty");
         page.click("Write an event");
         page.fill("text", "<b>hello</b>");
@@ -148,10 +148,10 @@ final class ConsoleIT {
 
         page.click("Settings");
         page.fill("tags", "post mail");
-        page.click("Change settings");
-        page.sees("In force now.");
+        page.click("Save settings");
+        page.sees("Settings saved.");
         page.look("settings");
-        // Somebody else changes the settings. The page asks for them after the truncation, if not before.
+        // Update the settings from another client. The page refetches them after the truncation at the latest.
         RetentionPolicy retention = new RetentionPolicy.ByTime(Duration.ofHours(36), Duration.ofDays(3));
         shop.client()
                 .administration()
@@ -160,12 +160,12 @@ final class ConsoleIT {
                         StreamConfiguration.fixed(3).withRetention(retention))
                 .blockingAwait();
         page.fill("time", "2020-01-01T00:00");
-        page.click("Show what would be deleted");
+        page.click("Preview deletion");
         page.sees("0 B would be deleted");
         page.fill("time", "2020-01-02T00:00");
         page.await("!document.body.innerText.includes('Delete these events')");
         page.choose("time", "latest");
-        page.click("Show what would be deleted");
+        page.click("Preview deletion");
         page.sees("would be deleted, and 0 B left.");
         page.click("Delete these events");
         page.await("document.querySelector('.facts').innerText.includes('\\n0 B')");
@@ -178,14 +178,14 @@ final class ConsoleIT {
         page.await("location.hash === '#/streams'");
     }
 
-    /** The form follows what somebody else has set, and a change of one setting leaves the others as they are. */
+    /** Verifies that the form reflects external updates, and that editing one setting preserves the others. */
     private void keepsTheRetention() throws Exception {
         page.await("document.querySelector('[name=keep]').value === 'hours'"
                 + " && document.querySelector('[name=keepValue]').value === '36'");
         page.fill("tags", "parcels");
-        page.click("Change settings");
+        page.click("Save settings");
         page.await("document.querySelector('.facts').innerText.includes('parcels')");
-        page.sees("1 d 12 h, 3 d for readers that are behind");
+        page.sees("1 d 12 h, 3 d for lagging readers");
         page.click("On the command line");
         page.sees("--retention 36h --retention-max 72h");
     }
@@ -198,7 +198,7 @@ final class ConsoleIT {
             page.await("document.querySelectorAll('.mark').length >= 8");
         }
         page.evaluate("[...document.querySelectorAll('.mark.split')].at(-1).click()");
-        page.await("document.querySelector('.said').innerText.includes('splits above')");
+        page.await("document.querySelector('.said').innerText.includes('split threshold')");
         page.look("keys");
         page.evaluate("document.querySelector('a.keys').click()");
         page.await("location.hash.includes('low=')");
@@ -212,13 +212,13 @@ final class ConsoleIT {
         page.await("document.querySelectorAll('.events li').length === 1");
         page.evaluate("document.querySelector('.events summary').click()");
         page.await("document.querySelector('.event pre')?.innerText.includes('\"id\": 17')");
-        page.click("As a command, and in Java");
+        page.click("CLI and Java examples");
         page.sees("./headrace read shop/orders --from position:");
         page.look("events");
         page.go("#/streams/shop/orders/events");
         page.await("document.querySelectorAll('.events li').length >= 100");
 
-        // A record of Avro: the number 150, and a text.
+        // An Avro record with the number 150 and a string.
         shop.client()
                 .writer(Shop.RETURNS, Serializers.bytes())
                 .write(new byte[] {(byte) 0xac, 2, 6, 't', 'e', 'a'})
@@ -240,7 +240,7 @@ final class ConsoleIT {
         admin.createScope(stream.scope()).ignoreElement().blockingAwait();
         admin.createStream(stream, StreamConfiguration.fixed(1)).ignoreElement().blockingAwait();
         EventWriter<String> writer = shop.client().writer(stream, Serializers.utf8());
-        // More than a page, and two numbers that are the same as doubles.
+        // More than one page of events, ending with two numbers that are equal as doubles.
         writer.writeAll(Flowable.just("x")
                         .repeat(1_500)
                         .concatWith(Flowable.just("{\"id\":9007199254740992}", "{\"id\":9007199254740993}")))
@@ -252,10 +252,10 @@ final class ConsoleIT {
         page.evaluate("document.querySelector('.events summary').click()");
         page.await("document.querySelector('.event pre')?.innerText.includes('\"id\": 9007199254740993')");
 
-        // More than the page reads through, but so few bytes that it does not search by time.
+        // More events than the page scans, but too few bytes to trigger a search by time.
         writer.writeAll(Flowable.just("x").repeat(9_000)).blockingAwait();
         page.go("#/streams/ids/long/events");
-        page.sees("too many events to read through to the newest");
+        page.sees("Scan limit reached before the newest event");
     }
 
     @Test
@@ -266,20 +266,20 @@ final class ConsoleIT {
         page.go("#/groups/shop/billing");
         page.await("[...document.querySelectorAll('td')].some(cell => cell.innerText === 'till-1')");
         page.go("#/groups/shop/kitchen");
-        page.sees("Nobody reads.");
-        page.click("Read from another place");
+        page.sees("No active readers.");
+        page.click("Reset position");
         page.choose("earliest", "time");
         page.fill("time", "2020-01-01T00:00");
-        page.click("Show what would change");
+        page.click("Preview reset");
         page.sees("Reset the group");
         page.fill("time", "2020-01-02T00:00");
         page.await("!document.body.innerText.includes('Reset the group')");
         page.choose("time", "latest");
-        page.click("Show what would change");
+        page.click("Preview reset");
         page.await("[...document.querySelectorAll('td')].some(cell => cell.innerText.startsWith('skip '))");
         page.look("group");
         page.click("Reset the group");
-        page.await("!document.body.innerText.includes('What would change')");
+        page.await("!document.body.innerText.includes('Reset preview')");
 
         page.go("#/groups");
         page.click("New reader group");
@@ -288,7 +288,7 @@ final class ConsoleIT {
         page.fill("streams", "shop/stock shop/payments");
         page.click("Create group");
         page.await("location.hash === '#/groups/shop/archive'");
-        page.sees("everything is read");
+        page.sees("caught up");
         page.click("Delete this group");
         page.click("Delete group");
         page.await("location.hash === '#/groups'");

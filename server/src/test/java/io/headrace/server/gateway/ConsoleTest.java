@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** What the console is made of; how it works is for a browser to tell, in {@link ConsoleIT}. */
+/** Tests the console's assets and endpoints. See {@link ConsoleIT} for browser tests. */
 final class ConsoleTest extends GatewayTest {
     private static final Pattern REFERENCE =
             Pattern.compile("(?:src=|href=|from )[\"'](?:/console/|\\./)([^\"']+)[\"']");

@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The console in a browser, and somebody in front of it. */
+/** Simulates a user of the console in a browser. */
 final class ConsoleView implements AutoCloseable {
     private static final Path AXE = Path.of("../verticles/console/node_modules/axe-core/axe.min.js");
     private static final Path PICTURES = Path.of("../docs/console");
@@ -28,7 +28,7 @@ final class ConsoleView implements AutoCloseable {
         this.page = page;
     }
 
-    /** Leaves the test out if there is no browser. */
+    /** Opens the console, or skips the test if no browser is installed. */
     static ConsoleView open(Path temporary, URI server) throws Exception {
         Optional<Path> browser = OutsideProgram.findBrowser();
         assumeTrue(browser.isPresent(), "neither Chromium nor Chrome is on the PATH");
@@ -47,7 +47,7 @@ final class ConsoleView implements AutoCloseable {
         page.await(condition);
     }
 
-    /** Loads the page anew, and runs a script of the tests before its own ones. */
+    /** Reloads the page with a test script injected before its own scripts. */
     void reloadWith(String script) throws Exception {
         try (InputStream text = Objects.requireNonNull(ConsoleView.class.getResourceAsStream(script), script)) {
             page.addFirst(new String(text.readAllBytes(), StandardCharsets.UTF_8));
@@ -55,7 +55,7 @@ final class ConsoleView implements AutoCloseable {
         reload();
     }
 
-    /** Loads the page anew, as somebody who has not seen it. */
+    /** Reloads the page, bypassing the cache. */
     void reload() throws InterruptedException {
         page.reload();
     }
@@ -68,12 +68,14 @@ final class ConsoleView implements AutoCloseable {
         evaluate("location.hash = " + quoted(address));
     }
 
-    /** Waits until a text can be seen. */
+    /** Waits until the text is visible. */
     void sees(String text) throws InterruptedException {
         await("document.body?.innerText.includes(" + quoted(text) + ")");
     }
 
-    /** Clicks on the first button, link or summary with this text, as soon as there is one, and is sure about it. */
+    /**
+     * Waits for a button, link or summary with this text, clicks the first match, and accepts any confirmation dialog.
+     */
     void click(String text) throws InterruptedException {
         String found = "[...document.querySelectorAll('button, a, summary')].find(one => one.innerText.trim() === "
                 + quoted(text) + ")";
@@ -88,7 +90,7 @@ final class ConsoleView implements AutoCloseable {
                 + "; field.dispatchEvent(new Event('input', { bubbles: true })) }");
     }
 
-    /** Chooses something in the first list that has another thing chosen now. */
+    /** Selects {@code next} in the first drop-down whose value is {@code present}. */
     void choose(String present, String next) throws InterruptedException {
         String found = "[...document.querySelectorAll('select')].find(one => one.value === " + quoted(present) + ")";
         await(found + " !== undefined");
@@ -102,9 +104,8 @@ final class ConsoleView implements AutoCloseable {
     }
 
     /**
-     * Looks at the view in light and dark, and as a telephone shows it: nothing is wider than the screen, and an automatic check finds
-     * nothing that keeps people with a disability from using it, if that is installed. Makes the pictures of the documentation if that
-     * is asked for.
+     * Checks the view in light and dark mode, at phone and desktop widths, for horizontal overflow and, if axe-core is
+     * installed, accessibility violations. Saves documentation screenshots if enabled.
      */
     void look(String name) throws Exception {
         for (boolean dark : new boolean[] {false, true}) {
@@ -124,7 +125,7 @@ final class ConsoleView implements AutoCloseable {
     }
 
     private void check(String name) throws Exception {
-        // Colours are there when it has been drawn.
+        // Colors are final only after the page has been painted.
         evaluate("new Promise(drawn => requestAnimationFrame(() => requestAnimationFrame(drawn)))");
         if (Files.exists(AXE)) {
             evaluate(Files.readString(AXE) + "; 0");

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Events in requests and answers, and as a stream of events. */
+/** Tests publishing and reading events over plain HTTP and server-sent events. */
 final class EventsTest extends GatewayTest {
 
     private List<String> texts(JsonObject page) {
@@ -102,7 +102,7 @@ final class EventsTest extends GatewayTest {
                 .containsExactly("{\"k\":1}\r ", "{\"k\":\"\u00e9\"}");
     }
 
-    /** Whether the key is named, or in a field of the events. */
+    /** Covers both an explicit routing key and one extracted from an event field. */
     @Test
     void eventsWithAKeyKeepTheirOrder() throws Exception {
         createStream("a", 8);
@@ -149,7 +149,7 @@ final class EventsTest extends GatewayTest {
         assertThat(data(stream("?from=earliest", "", 5))).containsExactly("1", large, "2", large, "{}");
     }
 
-    /** A time that is still to come means the present end, too. */
+    /** A future timestamp also resolves to the current tail. */
     @ParameterizedTest
     @ValueSource(strings = {"latest", "time:2100-01-01T00:00:00Z"})
     void whatComesAfterTheEndFollows(String end) throws Exception {
@@ -183,7 +183,7 @@ final class EventsTest extends GatewayTest {
         assertThat(data(stream("", lastId(first), 2))).containsExactly("{}", "between");
     }
 
-    /** A position names all segments of its stream. */
+    /** A position lists all segments of its stream. */
     @Test
     void aLongPositionIsTaken() throws Exception {
         createStream("a", 100);
@@ -211,7 +211,7 @@ final class EventsTest extends GatewayTest {
                 .toList();
     }
 
-    /** The lines with the first events, as a browser would get them. */
+    /** Returns the raw server-sent event lines for the first events. */
     private List<String> stream(String query, String lastId, int events) throws Exception {
         var request = request(events("a") + query).header("Accept", "text/event-stream");
         if (!lastId.isEmpty()) {
@@ -257,7 +257,7 @@ final class EventsTest extends GatewayTest {
         assertThat(texts(get(events("a") + "?from=latest"))).isEmpty();
     }
 
-    /** Who does not read gets no more than fits between here and there. */
+    /** The gateway must not read more for a stalled peer than the socket buffers can hold. */
     @Test
     void aSlowPeerHoldsNothingBack() throws Exception {
         createStream("a", 1);
@@ -274,7 +274,7 @@ final class EventsTest extends GatewayTest {
                     .blockingAwait();
             long acknowledgementsAndBuffers = 20L << 20;
             assertThat(bytesRead() - before).isLessThan(acknowledgementsAndBuffers);
-            // And it gets everything if it reads after all.
+            // The peer still receives all events once it resumes reading.
             InputStream in = slow.getInputStream();
             byte[] some = new byte[1 << 16];
             for (long left = 30_000_000; left > 0; ) {
@@ -287,7 +287,7 @@ final class EventsTest extends GatewayTest {
     void mistakesAreExplained() throws Exception {
         createStream("a", 1);
         String line = "application/x-ndjson";
-        problem(404, "there is no stream " + scope + "/none", events("none"), "x");
+        problem(404, "stream " + scope + "/none does not exist", events("none"), "x");
         problem(400, "cannot be the name of a stream", events("_a%20b"), "x");
         problem(413, "at most 1048576 bytes", events("a"), "x".repeat((1 << 20) + 1));
         problem(
@@ -305,10 +305,10 @@ final class EventsTest extends GatewayTest {
                 "Content-Type",
                 line);
         problem(400, "line 1 has null in", events("a") + "?routingKeyField=k", "{\"k\":null}", "Content-Type", line);
-        problem(400, "the body has no field k", events("a") + "?routingKeyField=k", "{}");
+        problem(400, "request body has no field k", events("a") + "?routingKeyField=k", "{}");
         problem(400, "cannot be combined", events("a") + "?routingKeyField=k&routingKey=k", "{}");
-        problem(415, "send it as it is", events("a"), "x", "Content-Encoding", "gzip");
-        problem(403, "pages of http://evil.example", events("a"), "x", "Origin", "http://evil.example");
+        problem(415, "send the body uncompressed", events("a"), "x", "Content-Encoding", "gzip");
+        problem(403, "origin http://evil.example is not allowed", events("a"), "x", "Origin", "http://evil.example");
         assertStatus(
                 201,
                 post(

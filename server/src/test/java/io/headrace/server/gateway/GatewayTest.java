@@ -20,9 +20,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A server for all tests of a class, a scope for each, and a client of HTTP that knows nothing of Headrace. */
+/** Base class that provides one server per test class, one scope per test, and a plain HTTP client. */
 abstract class GatewayTest {
-    /** How long what will happen may take. */
+    /** Timeout for operations that are expected to complete. */
     static final Duration PATIENCE = Duration.ofSeconds(60);
 
     static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -96,7 +96,7 @@ abstract class GatewayTest {
         assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
     }
 
-    /** Bytes that the store has sent to its clients, of which the HTTP port is one. */
+    /** Returns the bytes that the segment store has sent to its clients, including the gateway. */
     static long bytesRead() throws Exception {
         return get("/health").getJsonObject("store").getLong("bytesSent");
     }

@@ -43,22 +43,22 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A gateway where most of what is published has to wait for its turn. */
+/** Tests a gateway whose budget is so small that most requests must wait for capacity. */
 final class LittleRoomTest extends GatewayTest {
     private static final int ROOM_BYTES = 128 << 10;
     private static final int LARGE_BYTES = 8 << 20;
 
-    /** What sockets hold, so that little is on its way between two of them. */
+    /** Small socket buffers limit the data in transit. */
     private static final int BUFFER_BYTES = 64 << 10;
 
     private final Vertx vertx = Vertx.vertx();
     private HeadraceClient client;
     private String authority;
 
-    /** Connections of peers that get their answers from the server of this test, in the order in which they came. */
+    /** Connections to the test's HTTP server, in accept order. */
     private final List<Channel> connections = new CopyOnWriteArrayList<>();
 
-    /** Of the next ones. */
+    /** Applies to connections accepted from now on. */
     private volatile UnsentBytes unsent = new UnsentBytes(new ByteBudget(Long.MAX_VALUE));
 
     @BeforeEach
@@ -178,7 +178,7 @@ final class LittleRoomTest extends GatewayTest {
         }
     }
 
-    /** Otherwise the last two requests would not be answered: this server has no time after which a connection is idle. */
+    /** This server has no idle timeout, so the last two requests succeed only if the stalled peers are disconnected. */
     @Test
     void whoTakesNothingMakesRoomForOthers() throws Exception {
         createStream("a", 1);
@@ -219,7 +219,7 @@ final class LittleRoomTest extends GatewayTest {
         }
     }
 
-    /** @return its path */
+    /** Stores a table entry of the given size and returns its path. */
     private String putEntry(int bytes) throws Exception {
         String tables = "/v1/scopes/" + scope + "/kvtables";
         assertStatus(201, post(tables, "{\"keyValueTableName\": \"t\", \"partitions\": 1, \"primaryKeyBytes\": 1}"));
@@ -237,7 +237,7 @@ final class LittleRoomTest extends GatewayTest {
                 .blockingAwait();
     }
 
-    /** Asks, and does not read the answer. */
+    /** Sends a request without reading the response. */
     private Socket ask(String path, String type) throws IOException {
         Socket socket = new Socket();
         socket.setReceiveBufferSize(BUFFER_BYTES);
@@ -249,7 +249,7 @@ final class LittleRoomTest extends GatewayTest {
         return socket;
     }
 
-    /** More has come than the beginning of an answer. */
+    /** Returns whether the socket has received more than the start of a response. */
     private static boolean hasMuch(Socket socket) {
         try {
             return socket.getInputStream().available() > BUFFER_BYTES / 4;

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** However much there is to be told, an answer has its bounds. */
+/** Tests that response size is bounded regardless of the amount of data. */
 final class LongAnswersTest extends GatewayTest {
 
     @Test

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The server behind the nginx of this machine. Where there is none the tests are left out. */
+/** Tests the gateway behind an nginx reverse proxy. Skipped if nginx is not installed. */
 final class NginxTest extends GatewayTest {
     private static final Pattern PRINTED = Pattern.compile("```nginx\n(.*?)```", Pattern.DOTALL);
     private static final String LISTEN = "listen 80;";
@@ -35,7 +35,7 @@ final class NginxTest extends GatewayTest {
     @TempDir
     Path directory;
 
-    /** An nginx that runs, and where it listens. */
+    /** A running nginx process and its address. */
     private record Nginx(OutsideProgram program, URI address) implements AutoCloseable {
 
         HttpResponse<String> send(HttpRequest.Builder request) throws IOException, InterruptedException {
@@ -62,7 +62,7 @@ final class NginxTest extends GatewayTest {
         }
     }
 
-    /** @param site settings of a server that listens on port 80; another port takes its place */
+    /** @param site an nginx server block that listens on port 80, which is replaced with a free port */
     private Nginx start(String site) throws Exception {
         Optional<Path> program = Stream.of(OutsideProgram.find("nginx"), Optional.of(Path.of("/usr/sbin/nginx")))
                 .flatMap(Optional::stream)
@@ -93,12 +93,12 @@ final class NginxTest extends GatewayTest {
             if (!nginx.program.onExit().isDone()) {
                 return nginx;
             }
-            // Somebody else may have taken the port meanwhile.
+            // Retry only if another process took the port first.
             assertThat(nginx.program.toString()).contains("Address already in use");
         }
     }
 
-    /** Publishes events, each when the one before has come. */
+    /** Publishes events one at a time and verifies that each arrives before the next is sent. */
     private void assertEventsCome(Nginx nginx) throws Exception {
         HttpRequest request = nginx.request(events("a") + "?from=earliest")
                 .header("Accept", "text/event-stream")
@@ -155,7 +155,7 @@ final class NginxTest extends GatewayTest {
                 .header("Accept", "text/event-stream")
                 .header("Last-Event-ID", "x".repeat(50_000)));
         assertStatus(400, answer);
-        assertThat(new JsonObject(answer.body()).getString("detail")).contains("is not a position");
+        assertThat(new JsonObject(answer.body()).getString("detail")).contains("invalid position");
         assertStatus(403, nginx.send(nginx.request("/debug/threads")));
         String tables = "/v1/scopes/" + scope + "/kvtables";
         String table = "{\"keyValueTableName\": \"t\", \"partitions\": 1, \"primaryKeyBytes\": 6}";

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A console that people leave open costs neither the browser nor the server more with time. */
+/** Tests that browser and server resource usage stays bounded while the console is left open. */
 @Timeout(900)
 final class OpenConsoleIT {
     private static final Logger LOG = LoggerFactory.getLogger(OpenConsoleIT.class);
@@ -31,7 +31,7 @@ final class OpenConsoleIT {
     private static final int HOURS = Integer.getInteger("headrace.hours", 4);
     private static final int STEPS_OF_AN_HOUR = 10;
 
-    /** The chart of the last hour is full, and the browser has compiled what it runs often. */
+    /** Warm-up period, after which the last-hour chart is full and hot code is compiled. */
     private static final int FIRST_HOURS = 2;
 
     private static final long FLAT_BYTES = 500_000;
@@ -57,7 +57,7 @@ final class OpenConsoleIT {
         server.close();
     }
 
-    /** Tells when there was something to see. That depends on the machine, and on what else it does. */
+    /** Render times are only logged, because they depend on the machine and its load. */
     @Test
     void itIsThereWithFewRequests() throws Exception {
         page.reloadWith("moments.js");
@@ -66,21 +66,21 @@ final class OpenConsoleIT {
             page.reload();
             page.await("moments.charts > 0");
             moments.add(page.evaluate("moments.words") + " " + page.evaluate("moments.charts"));
-            // The page itself, a style, a script, a picture, and four questions.
+            // The page, a stylesheet, a script, an image and four API requests.
             assertThat((Integer) page.evaluate("performance.getEntriesByType('resource').length"))
                     .isLessThan(MOST_REQUESTS);
         }
-        LOG.info("milliseconds until the page said how the server is, and until it had charts: {}", moments);
+        LOG.info("Time to render server status and charts (ms): {}", moments);
     }
 
-    /** With {@code -Dheadrace.hours=22} it is a whole day. */
+    /** Set {@code -Dheadrace.hours=22} to simulate a full day. */
     @Test
     @Tag("long")
     void itsMemoryStaysFlat() throws Exception {
-        page.sees("All is well");
+        page.sees("Healthy");
         page.reloadWith("day.js");
         pass(FIRST_HOURS);
-        page.sees("All is well");
+        page.sees("Healthy");
         long before = page.memoryBytes();
         pass(HOURS);
         long after = page.memoryBytes();
@@ -94,7 +94,7 @@ final class OpenConsoleIT {
         }
     }
 
-    /** The server sends what the page can show, however much is written. */
+    /** The server must send only as many events as the page can display, regardless of the write rate. */
     @Test
     void aFastStreamIsFollowedAtTheSpeedOfThePage() throws Exception {
         try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
@@ -106,15 +106,15 @@ final class OpenConsoleIT {
             Disposable writing = client.writer(BUSY, Serializers.utf8())
                     .writeAll(Flowable.range(0, Integer.MAX_VALUE).map(i -> "{\"id\": " + i + "}"), event -> event)
                     .subscribe(() -> {}, failure -> {});
-            page.sees("All is well");
+            page.sees("Healthy");
             page.reloadWith("count.js");
             page.go("#/streams/plant/busy/events");
-            page.sees("Some events are left out.");
+            page.sees("Some events were skipped.");
             assertThat(page.evaluate(
                             "document.querySelectorAll('.events > li').length <= 200 && got > 0 && got <= asked"))
                     .isEqualTo(true);
             page.click("Settings");
-            page.sees("Split and merge");
+            page.sees("Scaling policy");
             writing.dispose();
         }
     }

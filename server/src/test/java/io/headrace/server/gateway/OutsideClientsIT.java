@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Pages in a real browser and a program of Node, with the WebSocket and the EventSource that these have. Where there is no
- * browser or no Node the test is left out.
+ * Tests the gateway with the WebSocket and EventSource clients of a real browser and of Node.js. Each test is skipped
+ * if its program is not installed.
  */
 @Timeout(180)
 final class OutsideClientsIT {
@@ -108,7 +108,7 @@ final class OutsideClientsIT {
         }
     }
 
-    /** Without a status that ends it, an EventSource connects again for ever. */
+    /** An EventSource reconnects indefinitely unless it receives a terminal status. */
     @Test
     void anEventSourceStopsAtTheEndOfAStream() throws Exception {
         Optional<Path> browser = OutsideProgram.findBrowser();
@@ -129,7 +129,7 @@ final class OutsideClientsIT {
         assumeTrue(node.isPresent(), "node is not on the PATH");
         List<String> command = new ArrayList<>(List.of(node.get().toString()));
         int version = version(node.get());
-        assumeTrue(version >= 2010, "node has no WebSocket: 20.10 or newer is needed");
+        assumeTrue(version >= 2010, "WebSocket support requires Node.js 20.10 or later");
         if (version < 2200) {
             command.add("--experimental-websocket");
         }
@@ -141,7 +141,7 @@ final class OutsideClientsIT {
         }
     }
 
-    /** Major and minor number, as in 2010 for 20.10. */
+    /** Returns the major and minor version as one number, such as 2010 for 20.10. */
     private int version(Path node) throws Exception {
         try (OutsideProgram program = OutsideProgram.start(temporary, List.of(node.toString(), "--version"))) {
             Matcher matcher = VERSION.matcher(program.awaitOutput());
@@ -156,7 +156,7 @@ final class OutsideClientsIT {
                 Objects.requireNonNull(OutsideClientsIT.class.getResource(name)).toURI());
     }
 
-    /** What a program has told; one that ends without telling has failed. */
+    /** Waits for the program's result. Fails if the program exits without reporting one. */
     private static JsonObject await(OutsideProgram program, CompletableFuture<JsonObject> result) {
         try {
             CompletableFuture.anyOf(result, program.onExit()).get(PATIENCE_SECONDS, TimeUnit.SECONDS);
@@ -165,7 +165,7 @@ final class OutsideClientsIT {
             assertThat(told).isNotEmpty();
             return told;
         } catch (Exception | AssertionError e) {
-            throw new AssertionError("nothing good comes from the program, which has printed:\n" + program, e);
+            throw new AssertionError("program did not report success; output:\n" + program, e);
         }
     }
 
@@ -174,7 +174,7 @@ final class OutsideClientsIT {
         assertThat(plain.getJsonArray("published")).hasSize(COUNT).contains("p0", "p" + (COUNT - 1));
         List<Integer> read = numbers(plain.getJsonArray("read"));
         assertEach(COUNT, read);
-        // Behind a position is what had not come before it.
+        // Resuming from a position yields exactly the events not yet delivered.
         assertThat(numbers(plain.getJsonArray("resumed"))).containsExactlyInAnyOrderElementsOf(read.subList(10, COUNT));
         JsonObject numbered = told.getJsonObject("numbered");
         int last = numbered.getInteger("last");
@@ -199,7 +199,7 @@ final class OutsideClientsIT {
         return texts.stream().map(text -> Integer.valueOf((String) text)).toList();
     }
 
-    /** Each number once, and those of a key in their order. */
+    /** Asserts that each number appears exactly once, in order per key. */
     private static void assertEach(int count, List<Integer> numbers) {
         assertThat(numbers)
                 .containsExactlyInAnyOrderElementsOf(
@@ -211,7 +211,7 @@ final class OutsideClientsIT {
         }
     }
 
-    /** All that is in a stream. */
+    /** Reads all events in a stream. */
     private List<String> stored(String name) {
         return client.administration()
                 .tail(stream(name))

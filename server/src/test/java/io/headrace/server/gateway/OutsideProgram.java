@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** A program of this machine that the project knows nothing of. Its output goes to a file; it ends with all that it has started. */
+/** Runs an external program with its output redirected to a file. Closing it kills the whole process tree. */
 final class OutsideProgram implements AutoCloseable {
     private static final long END_SECONDS = 30;
 
@@ -26,7 +26,7 @@ final class OutsideProgram implements AutoCloseable {
         this.output = output;
     }
 
-    /** The first of these that is on the path. */
+    /** Returns the first of the given executables found on the PATH. */
     static Optional<Path> find(String... names) {
         String path = System.getenv().getOrDefault("PATH", "");
         return Arrays.stream(names)
@@ -37,7 +37,7 @@ final class OutsideProgram implements AutoCloseable {
                 .findFirst();
     }
 
-    /** Chromium or Chrome, whatever this machine calls it. */
+    /** Finds Chromium or Chrome under any of their common names. */
     static Optional<Path> findBrowser() {
         return find("chromium", "chromium-browser", "google-chrome-stable", "google-chrome");
     }
@@ -52,15 +52,15 @@ final class OutsideProgram implements AutoCloseable {
                 output);
     }
 
-    /** Completes when it has ended. */
+    /** Returns a future that completes when the process exits. */
     CompletableFuture<Process> onExit() {
         return process.onExit();
     }
 
-    /** What it has printed when it has ended by itself. */
+    /** Waits for the process to exit and returns its output. */
     String awaitOutput() throws InterruptedException {
         if (!process.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
-            throw new AssertionError("still runs: " + this);
+            throw new AssertionError("process did not exit; output: " + this);
         }
         return toString();
     }
@@ -70,7 +70,7 @@ final class OutsideProgram implements AutoCloseable {
         ProcessTree.kill(process);
     }
 
-    /** What it has printed. */
+    /** Returns the output so far. */
     @Override
     public String toString() {
         try {

@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A web site that is not that of the server under test: pages and scripts, which are resources beside this class, what they are
- * to know ({@code /config}), and a place where they tell what they have seen ({@code /result}).
+ * A web server with a different origin than the server under test. Serves pages and scripts from this package's
+ * resources, provides their configuration at {@code /config}, and collects their results at {@code /result}.
  */
 final class PageServer implements AutoCloseable {
     private final HttpServer server;
@@ -32,13 +32,13 @@ final class PageServer implements AutoCloseable {
         return "http://127.0.0.1:" + server.getAddress().getPort();
     }
 
-    /** @param whenCut called when a page asks for its connections to be cut */
+    /** @param whenCut called when a page requests that its connections be dropped */
     void tell(JsonObject known, Runnable whenCut) {
         config = known;
         cut = whenCut;
     }
 
-    /** What the page has told. */
+    /** Returns the result reported by the page. */
     CompletableFuture<JsonObject> result() {
         return result;
     }

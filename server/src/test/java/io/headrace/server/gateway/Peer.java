@@ -16,7 +16,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A WebSocket of the JDK's client; what comes is kept. */
+/** A JDK WebSocket client that queues received messages. */
 final class Peer implements WebSocket.Listener, AutoCloseable {
     static final String JSON = "headrace.json.v1";
     static final String BINARY = "headrace.binary.v1";
@@ -91,7 +91,7 @@ final class Peer implements WebSocket.Listener, AutoCloseable {
 
     @Override
     public void onError(WebSocket failed, Throwable cause) {
-        received.add("broken: " + cause);
+        received.add("error: " + cause);
     }
 
     Peer send(JsonObject message) {
@@ -109,7 +109,7 @@ final class Peer implements WebSocket.Listener, AutoCloseable {
         return next;
     }
 
-    /** The next message if there is one now. */
+    /** Returns the next message, or null if none is queued. */
     @Nullable
     String poll() {
         return received.poll();
@@ -126,7 +126,7 @@ final class Peer implements WebSocket.Listener, AutoCloseable {
         return this;
     }
 
-    /** A message of the binary protocol. */
+    /** Encodes a message of the binary protocol. */
     static Buffer binary(int op, JsonObject fields, byte[] event) {
         byte[] header = fields.encode().getBytes(StandardCharsets.UTF_8);
         return Buffer.buffer()

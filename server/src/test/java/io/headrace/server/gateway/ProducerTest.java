@@ -12,7 +12,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Events that producers have numbered are stored once, whatever becomes of connections, segments and the server. */
+/** Tests that sequenced events are stored exactly once across reconnects, scaling and server restarts. */
 final class ProducerTest extends GatewayTest {
     private static final int KEYS = 5;
 
@@ -42,7 +42,7 @@ final class ProducerTest extends GatewayTest {
         return published(sequence).put("duplicate", true);
     }
 
-    /** Numbers of the events of a producer that are stored, in the order of each key. */
+    /** Returns a producer's stored sequence numbers, after verifying their per-key order. */
     private List<Integer> stored(String producer) throws Exception {
         List<String> texts = get(events("a") + "?limit=1000").getJsonArray("events").stream()
                 .map(event -> ((JsonObject) event).getString("text"))
@@ -105,7 +105,7 @@ final class ProducerTest extends GatewayTest {
             try (Peer peer = new Peer()) {
                 int last = last(peer.send(ask("p-1")).json());
                 assertThat(last).isGreaterThanOrEqualTo(acknowledged);
-                // As a peer does that goes by what was acknowledged.
+                // Resend from the last acknowledgement, as a real peer would.
                 for (int sequence = acknowledged + 1; sequence <= Math.min(300, acknowledged + 60); sequence++) {
                     peer.send(publish("p-1", sequence));
                 }
@@ -189,7 +189,7 @@ final class ProducerTest extends GatewayTest {
                 first.send(publish("p-1", sequence));
             }
             int last = last(second.send(ask("p-1")).json());
-            // What came before is acknowledged, and what comes now is refused, perhaps sooner.
+            // Earlier events are acknowledged and later ones rejected. The rejections may arrive first.
             int acknowledged = 0;
             for (int i = 0; i < 40; i++) {
                 JsonObject answer = first.json();
@@ -217,7 +217,7 @@ final class ProducerTest extends GatewayTest {
         try (Peer first = new Peer();
                 Peer second = new Peer()) {
             for (int sequence = 1; sequence <= 100; sequence++) {
-                // Repeats while the first is still on its way, too.
+                // Send each duplicate while the original is still in flight.
                 for (int times = 0; times < 2; times++) {
                     first.send(publish("p-1", sequence)).send(publish("p-2", sequence));
                     second.send(publish("p-3", sequence)).send(publish("p-4", sequence));

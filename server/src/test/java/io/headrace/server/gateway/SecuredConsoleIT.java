@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The console of a server with access control: it asks who is there, and shows everybody what is his. */
+/** Tests console login and per-user visibility with security enabled. */
 @Timeout(300)
 final class SecuredConsoleIT {
     private static final String PASSWORD = "sensor's password";
@@ -58,7 +58,7 @@ final class SecuredConsoleIT {
         page.click("Log in");
     }
 
-    /** The page is loaded anew, and what is typed before that is lost. */
+    /** Logs out and waits for the page reload, which would discard any earlier input. */
     private void logOut() throws Exception {
         page.evaluate("window.isOld = true");
         page.click("Log out");
@@ -73,7 +73,7 @@ final class SecuredConsoleIT {
         page.sees("Authentication failed");
         Path own = Path.of(server.addresses().more().getString("passwordFile"));
         logIn("admin", Files.readString(own).strip());
-        page.sees("All is well");
+        page.sees("Healthy");
         assertThat(page.evaluate("document.cookie")).isEqualTo("");
 
         page.go("#/streams");
@@ -85,41 +85,41 @@ final class SecuredConsoleIT {
         page.click("Access");
         addSensor();
         page.sees("createStream prn::/scope:plant/stream:raw");
-        // Whoever opens the page has not tried to log in.
-        assertThat(page.evaluate("document.body.innerText.includes('has sent none')"))
+        // Opening the page must not be audited as a failed login.
+        assertThat(page.evaluate("document.body.innerText.includes('sent no credentials')"))
                 .isEqualTo(false);
         page.look("access");
 
         logOut();
         logIn("sensor", PASSWORD);
         page.click("Overview");
-        page.sees("What you may see");
+        page.sees("Your resources");
         page.click("plant/raw");
         page.await("document.querySelectorAll('.now li').length === 1");
         page.click("Settings");
         page.click("Seal stream");
-        page.sees("you are not allowed to do that");
+        page.sees("permission denied");
 
         logOut();
         logIn("admin", Files.readString(own).strip());
         page.click("Access");
-        page.click("Take back");
+        page.click("Revoke");
         page.await("!document.querySelector('tbody').innerText.includes('stream:raw')");
         page.click("Remove");
         page.await("!document.querySelector('tbody').innerText.includes('sensor')");
     }
 
-    /** What somebody types as a password is sent to the server, and stays nowhere. */
+    /** Adds a user and verifies that the plaintext password is not retained anywhere. */
     private void addSensor() throws Exception {
         page.click("New user");
         page.fill("name", "sensor");
         page.fill("password", PASSWORD);
         page.click("Add user");
         page.await("document.querySelector('tbody').innerText.includes('sensor')");
-        page.click("Give a permission");
+        page.click("Grant a permission");
         page.choose("admin", "sensor");
         page.fill("place", "plant/raw");
-        page.click("Give permission");
+        page.click("Grant permission");
         page.sees("prn::/scope:plant/stream:raw READ");
         assertThat(
                         page.evaluate(

@@ -18,7 +18,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/** A shop that writes orders into a server, more and fewer by turns, so that segments split and merge. */
+/** A sample workload that writes orders at an oscillating rate, so that segments split and merge. */
 final class Shop implements AutoCloseable {
     static final StreamName ORDERS = new StreamName("shop", "orders");
     static final StreamName RETURNS = new StreamName("shop", "returns");
@@ -66,7 +66,7 @@ final class Shop implements AutoCloseable {
                     .ignoreElement()
                     .blockingAwait();
         }
-        // Nobody reads for the kitchen.
+        // The kitchen group deliberately has no readers.
         run(client.readerGroups(ORDERS.scope())
                 .group("billing")
                 .reader("till-1", Serializers.utf8())
@@ -79,7 +79,7 @@ final class Shop implements AutoCloseable {
                 .toFlowable());
     }
 
-    /** Goes on until the shop closes, or its server does. */
+    /** Runs a flow until this workload or the server is closed. */
     private void run(Flowable<?> work) {
         Disposable begun = work.subscribe(done -> {}, failure -> {});
         running.add(begun);
@@ -98,7 +98,7 @@ final class Shop implements AutoCloseable {
 
     private JsonObject order() {
         id++;
-        // One order in four is of the same customer.
+        // One customer places a quarter of all orders.
         String customer = id % 4 == 0 ? NAMES.get(0) : NAMES.get(random.nextInt(NAMES.size())) + random.nextInt(50);
         return new JsonObject()
                 .put("id", id)

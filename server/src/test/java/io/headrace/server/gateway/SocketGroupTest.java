@@ -33,7 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Members of reader groups that come over WebSockets, alone and beside readers of the client. */
+/** Tests WebSocket reader group members, alone and together with reactive client readers. */
 final class SocketGroupTest extends GatewayTest {
     private static final int KEYS = 7;
 
@@ -103,7 +103,7 @@ final class SocketGroupTest extends GatewayTest {
         write(0, 100);
         List<Integer> done = new ArrayList<>();
         try (Peer first = new Peer()) {
-            // The group is made on the way.
+            // Joining creates the group.
             first.send(join("r", 100).put("streams", new JsonArray().add(stream.toString())));
             joined(first);
             JsonObject last = new JsonObject();
@@ -116,7 +116,7 @@ final class SocketGroupTest extends GatewayTest {
                 }
             }
             first.send(acknowledge(last));
-            // One that comes in between is refused, and so is a place that is none.
+            // A duplicate reader name and an already acknowledged position are both rejected.
             try (Peer other = new Peer()) {
                 other.send(join("r", 1));
                 assertThat(other.json().getInteger("status")).isEqualTo(409);
@@ -129,7 +129,7 @@ final class SocketGroupTest extends GatewayTest {
             assertThat(refused.getInteger("status")).isEqualTo(400);
             assertThat(refused.getString("field")).isEqualTo("position");
         }
-        // It comes back under its name, before anybody else has to do with it.
+        // Rejoin under the same name before the segments are reassigned.
         try (Peer second = new Peer()) {
             second.send(join("r", 60));
             joined(second);
@@ -146,7 +146,7 @@ final class SocketGroupTest extends GatewayTest {
         assertThat(done.stream().sorted().toList()).isEqualTo(numbers(100));
     }
 
-    /** Otherwise nothing would tell that all consumers fail at one event. */
+    /** Otherwise, an event that every consumer fails on would go unnoticed. */
     @Test
     void whatWasNotAcknowledgedIsUnreadAndIsKept() throws Exception {
         createStream("a", 1);
@@ -158,7 +158,7 @@ final class SocketGroupTest extends GatewayTest {
             number(peer.json());
             peer.send(message("unsubscribe", "g"));
             while (!peer.json().equals(message("ended", "g"))) {
-                // an event that was on its way
+                // Skip events that were already in flight.
             }
         }
         eventually(() -> group.readers().blockingGet().isEmpty());
@@ -201,7 +201,7 @@ final class SocketGroupTest extends GatewayTest {
         }
     }
 
-    /** The group may still have a reader that has just left. */
+    /** A reader that has just left may still be registered in the group. */
     @Test
     void whoHasLeftMayComeBackAtOnce() throws Exception {
         createStream("a", 1);
@@ -236,7 +236,7 @@ final class SocketGroupTest extends GatewayTest {
         }
     }
 
-    /** A reader that was lost together with its server does not keep its segments for ever. */
+    /** Takeover frees the segments of a reader whose server crashed, but must not evict a live member. */
     @Test
     void aTakeoverLeavesAMemberAloneThatIsStillConnected() throws Exception {
         createStream("a", 1);
@@ -279,7 +279,7 @@ final class SocketGroupTest extends GatewayTest {
         lost.close();
     }
 
-    /** Each event is read, and what was acknowledged is read once, whatever happens in between. */
+    /** Every event is read, and acknowledged events are read exactly once, despite scaling and disconnects. */
     @Test
     void aMixedGroupReadsAll() throws Exception {
         createStream("a", 3);
@@ -298,7 +298,7 @@ final class SocketGroupTest extends GatewayTest {
             readAll(300, peer, acknowledged, other);
             awaitShares(4);
             write(300, 400);
-            // What comes from here on it does not acknowledge.
+            // From here on, the peer stops acknowledging.
             number(peer.json());
         }
         write(400, 500);
@@ -311,7 +311,7 @@ final class SocketGroupTest extends GatewayTest {
         other.cancel();
     }
 
-    /** Both have something to read. */
+    /** Waits until both readers have segments assigned. */
     private void awaitShares(int segments) throws InterruptedException {
         eventually(() -> {
             SortedMap<String, Integer> shares =
@@ -322,7 +322,7 @@ final class SocketGroupTest extends GatewayTest {
         });
     }
 
-    /** Acknowledges all that comes, until so many have been read by the two of them. */
+    /** Acknowledges incoming events until both readers together have read {@code count}. */
     private static void readAll(int count, Peer peer, List<Integer> acknowledged, TestSubscriber<Event<String>> other)
             throws InterruptedException {
         eventually(() -> {

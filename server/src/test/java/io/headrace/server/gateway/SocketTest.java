@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Publish and subscribe over a WebSocket, with the WebSocket client of the JDK. */
+/** Tests publishing and subscribing with the JDK WebSocket client. */
 final class SocketTest extends GatewayTest {
 
     private JsonObject publish(String id, String key, String text) {
@@ -72,7 +72,7 @@ final class SocketTest extends GatewayTest {
             assertThat(texts(subscriber, 2)).containsExactly("event-0", "event-1");
             subscriber.send(message("permit", "s").put("permits", 3));
             assertThat(texts(subscriber, 3)).containsExactly("event-2", "event-3", "event-4");
-            // An answer that came behind events would show them.
+            // Any excess events would arrive before this response.
             subscriber.send(message("unsubscribe", "s"));
             assertThat(subscriber.json()).isEqualTo(message("ended", "s"));
         }
@@ -191,7 +191,7 @@ final class SocketTest extends GatewayTest {
         assertThat(error.getString("detail")).as(text).isNotEmpty();
     }
 
-    /** Browsers and the JDK make several frames of a large message, others one. */
+    /** Browsers and the JDK fragment large messages; other clients send a single frame. */
     @Test
     void aMessageMayBeOneFrame() throws Exception {
         createStream("a", 1);
@@ -219,7 +219,7 @@ final class SocketTest extends GatewayTest {
         }
     }
 
-    /** In one frame, as Node and others make it, and so far above the limit that its peer is still sending it. */
+    /** Sends a single frame, as Node.js does, that is so large that the peer is still sending when it is rejected. */
     @ParameterizedTest
     @ValueSource(strings = {Peer.JSON, Peer.BINARY})
     void whatCameBeforeAMessageThatIsFarTooLargeIsAcknowledged(String protocol) throws Exception {
@@ -258,13 +258,16 @@ final class SocketTest extends GatewayTest {
                         .doesNotContain("status");
             }
             assertThat(received.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS))
-                    .isEqualTo("1009 a message has at most 1048576 bytes");
+                    .isEqualTo("1009 message must be at most 1048576 bytes");
         } finally {
             end(vertx, client);
         }
     }
 
-    /** Refers to the client to the end of its test: Vert.x closes the connections of one that is garbage. */
+    /**
+     * Also keeps the client reachable until the test ends, because Vert.x closes the connections of a garbage-collected
+     * client.
+     */
     private static void end(Vertx vertx, WebSocketClient client) throws TimeoutException {
         var unused = client.close().await(PATIENCE.toSeconds(), TimeUnit.SECONDS);
         unused = vertx.close().await(PATIENCE.toSeconds(), TimeUnit.SECONDS);
@@ -300,7 +303,7 @@ final class SocketTest extends GatewayTest {
                         .isEqualTo(403));
     }
 
-    /** However many they are, they have little in memory for it. */
+    /** Memory per peer must stay small regardless of the number of subscriptions. */
     @Test
     void subscriptionsOfASlowPeerShareWhatItMayHold() throws Exception {
         createStream("a", 1);
@@ -315,7 +318,7 @@ final class SocketTest extends GatewayTest {
             }
             long last = before;
             long now = bytesRead();
-            // Until hardly anything comes any more.
+            // Wait until reads have almost stopped.
             while (now == before || now - last > 10_000) {
                 TimeUnit.SECONDS.sleep(1);
                 last = now;
@@ -325,7 +328,7 @@ final class SocketTest extends GatewayTest {
         }
     }
 
-    /** Many permits do not help a peer that does not read. */
+    /** Backpressure applies to a stalled peer even if it has many permits. */
     @Test
     void aSlowPeerHoldsNothingBack() throws Exception {
         createStream("a", 1);

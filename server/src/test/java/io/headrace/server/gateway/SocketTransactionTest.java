@@ -12,7 +12,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Transactions over a WebSocket. */
+/** Tests transactions over a WebSocket. */
 final class SocketTransactionTest extends GatewayTest {
 
     private String begin(Peer peer, int lease) throws Exception {
@@ -45,7 +45,7 @@ final class SocketTransactionTest extends GatewayTest {
                 .toList();
     }
 
-    /** It is certain that the events will be seen before they are. */
+    /** Polls because a commit is acknowledged before its events become visible. */
     private void awaitStored(int count) throws Exception {
         eventually(() -> {
             try {
@@ -75,7 +75,7 @@ final class SocketTransactionTest extends GatewayTest {
             for (int i = 0; i < 20; i++) {
                 peer.send(publish(i % 2 == 0 ? committed : aborted, i));
             }
-            // Behind all that was published, acknowledged or not.
+            // The commit includes all earlier events, acknowledged or not.
             peer.send(about("commit", committed));
             List<JsonObject> expected = new ArrayList<>(List.of(about("committed", committed)));
             List<JsonObject> answers = new ArrayList<>(List.of(peer.json()));
@@ -112,7 +112,7 @@ final class SocketTransactionTest extends GatewayTest {
         }
     }
 
-    /** Another connection can go on with it within the lease. Nobody does with the second one, which ends by itself. */
+    /** Another connection resumes the first transaction within its lease. The second is abandoned and expires. */
     @Test
     void theLeaseOutlivesTheConnectionAndNothingElse() throws Exception {
         createStream("a", 2);
@@ -130,7 +130,7 @@ final class SocketTransactionTest extends GatewayTest {
             for (int open = 1; open < 64; open++) {
                 begin(peer, 60);
             }
-            // Nor does who has too many.
+            // A resume that is rejected by the transaction limit must not renew the lease.
             assertThat(peer.send(asked("resume", left)).json().getInteger("status"))
                     .isEqualTo(429);
             assertThat(peer.send(publish(resumed, 2)).json()).isEqualTo(message("published", "p2"));

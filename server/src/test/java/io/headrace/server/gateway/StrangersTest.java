@@ -52,7 +52,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The HTTP port of a server with access control, asked by those who have no right to, or have none any more. */
+/** Tests the secured HTTP gateway with callers whose credentials or permissions are missing or revoked. */
 @Timeout(300)
 final class StrangersTest {
     private static final String NOBODY = "";
@@ -62,10 +62,10 @@ final class StrangersTest {
 
     private static final String ORIGIN = "https://shop.example";
 
-    /** With these somebody finds out who he is. */
+    /** The login endpoint requires no authentication. */
     private static final String OPEN = "/v1/login";
 
-    /** These tell everybody who has an account what he may see. */
+    /** Paths available to any authenticated user. */
     private static final Set<String> FOR_ALL_USERS =
             Set.of("/v1/socket", "/v1/search", "/v1/openapi.json", "/v1/asyncapi.json");
 
@@ -107,7 +107,7 @@ final class StrangersTest {
         awaitOk("/v1/openapi.json", GUEST);
     }
 
-    /** The server looks at the accounts now and then. */
+    /** Polls because the server reloads accounts only periodically. */
     private void awaitOk(String path, String user) {
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
         while (status(HttpMethod.GET, path, user) != 200) {
@@ -153,7 +153,7 @@ final class StrangersTest {
         return await(ask(method, path, headers(user), new JsonObject()).map(HttpClientResponse::statusCode));
     }
 
-    /** A busy server may not answer in time, and carry it out all the same. */
+    /** Retries on timeout. A timed-out request may still be applied, so 409 is accepted. */
     private void create(String path, JsonObject body) {
         int status;
         do {
@@ -193,7 +193,7 @@ final class StrangersTest {
                 .put("text", "event")
                 .put("position", "none");
         Set<SocketOp> reading = EnumSet.of(SocketOp.SUBSCRIBE, SocketOp.STATUS);
-        // These are about what has been begun on the same connection, and nothing has.
+        // These operations refer to earlier state on the same connection, which does not exist here.
         Set<SocketOp> following = EnumSet.of(
                 SocketOp.PERMIT, SocketOp.UNSUBSCRIBE, SocketOp.COMMIT, SocketOp.ABORT, SocketOp.ACKNOWLEDGE);
         for (String user : List.of(GUEST, READER)) {
@@ -271,7 +271,7 @@ final class StrangersTest {
                 HttpMethod method = HttpMethod.valueOf(name.toUpperCase(Locale.ROOT));
                 if (!name.equals("parameters") && !path.equals(OPEN)) {
                     assertThat(status(method, path, NOBODY))
-                            .as("%s %s by nobody", method, path)
+                            .as("%s %s without credentials", method, path)
                             .isEqualTo(401);
                     for (String credentials : wrong) {
                         MultiMap headers = headers(NOBODY).set(HttpHeaders.AUTHORIZATION, credentials);
@@ -282,7 +282,7 @@ final class StrangersTest {
                     }
                     if (!FOR_ALL_USERS.contains(path)) {
                         assertThat(status(method, path, GUEST))
-                                .as("%s %s by a user without rights", method, path)
+                                .as("%s %s by a user without permissions", method, path)
                                 .isEqualTo(403);
                     }
                 }
@@ -294,7 +294,7 @@ final class StrangersTest {
         }
     }
 
-    /** Credentials with which a node would get in, if key and time were right. */
+    /** Creates node credentials with the given signing key and expiry. */
     private static String ofNode(String key, Instant end) throws JOSEException {
         SignedJWT token = new SignedJWT(
                 new JWSHeader(JWSAlgorithm.HS512),
@@ -307,7 +307,7 @@ final class StrangersTest {
         return "Node " + token.serialize();
     }
 
-    /** The schema registry has to create a scope, for instance. */
+    /** Some non-admin users, such as the schema registry, must be able to create scopes. */
     @Test
     void whoMayCreateScopesMayNotGiveHimselfMore() throws Exception {
         accounts.grant(GUEST, "prn::/", Level.READ_UPDATE);
@@ -331,7 +331,7 @@ final class StrangersTest {
                 .containsIgnoringCase("Authorization");
     }
 
-    /** A path that can be read in two ways must not be checked in one of them, and served in the other. */
+    /** An ambiguous path must be interpreted the same way for authorization and routing. */
     @Test
     void noWayOfWritingAPathOpensAnother() {
         create("/v1/scopes", new JsonObject().put("scopeName", "s"));
@@ -353,7 +353,7 @@ final class StrangersTest {
         assertThat(status(HttpMethod.GET, "/v1/scopes/s", "admin")).isEqualTo(200);
     }
 
-    /** If the server still watched it, it would close its connection, which others use by then; and it would fill its memory. */
+    /** A leftover watch would leak memory and close a connection that other requests have reused. */
     @Test
     void aRequestThatHasEndedIsForgotten() throws Exception {
         createStream("t");
@@ -365,7 +365,7 @@ final class StrangersTest {
         assertThat(page.statusCode()).isEqualTo(200);
         Promise<Void> closed = Promise.promise();
         HttpConnection connection = page.request().connection().closeHandler(nothing -> closed.tryComplete());
-        // The end of this socket shows that the server has looked at everything that it watches.
+        // Once this socket closes, the server has rechecked all watches.
         Promise<Void> socketEnded = Promise.promise();
         WebSocket socket = socket(READER).closeHandler(nothing -> socketEnded.tryComplete());
         assertThat(answer(

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Key-value tables over HTTP. */
+/** Tests key-value tables over HTTP. */
 final class TablesTest extends GatewayTest {
 
     private String tables() {
@@ -104,7 +104,7 @@ final class TablesTest extends GatewayTest {
         assertStatus(400, put(apple, "1", "If-None-Match", tag(first)));
     }
 
-    /** What is left of a path when a client or proxy has resolved a key or name in it, and what one that does not sends. */
+    /** Covers paths both before and after normalization by a client or proxy. */
     @Test
     void aKeyThatIsPartOfNoPathReachesNothingElse() throws Exception {
         createTable("codes", 2, 0);
@@ -164,7 +164,7 @@ final class TablesTest extends GatewayTest {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
     }
 
-    /** Such as numbers and UUIDs: as a page shows them, so a request names them. */
+    /** Binary keys such as numbers and UUIDs use the same encoding in requests as in listings. */
     @Test
     void binaryKeysAreBase64() throws Exception {
         createTable("longs", 8, 2);

@@ -1,10 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Events over HTTP and WebSocket, against a server in the same process: with WebSockets of Vert.x, and with outside
- * clients ({@code OutsideClientsIT}), a page in Chromium and Node, where the machine has them. {@code ConsoleIT} uses
- * the console in Chromium. With the profile {@code sockets} five thousand WebSockets wait while two hundred take
- * nothing.
+ * Tests the HTTP and WebSocket API against an in-process server, using Java clients and, if installed, Chromium and
+ * Node.js ({@link OutsideClientsIT}). {@code ConsoleIT} drives the console in Chromium. The {@code sockets} profile
+ * runs 5,000 idle WebSockets alongside 200 stalled ones.
  */
 @NullMarked
 package io.headrace.server.gateway;

@@ -65,7 +65,8 @@ final class ClusterCommandsTest {
             admin.factsOr(FACTS);
             registry.announce(node("a", 1).refusing(Set.of("segments-0")));
             registry.announced().toCompletableFuture().get();
-            assertThat(run(ensemble, 0, "status")).contains("warning: the disk of a keeps it from opening segments-0");
+            assertThat(run(ensemble, 0, "status"))
+                    .contains("warning: a disk problem prevents node a from opening segments-0");
         }
     }
 
@@ -79,11 +80,12 @@ final class ClusterCommandsTest {
 
             ensemble.startBookie(directory.resolve("bookie")).close();
             String lost = admin.missingBookies().get(0);
-            assertThat(recover(lost, ensemble, 0)).contains(lost + " is no longer expected back");
+            assertThat(recover(lost, ensemble, 0)).contains(lost + " is declared lost");
             assertThat(admin.missingBookies()).isEmpty();
-            assertThat(run(ensemble, 0, "recover")).contains("no ledger lacks a replica");
-            assertThat(run(ensemble, 0, "recover", "--check")).contains("no ledger lacks a replica");
-            assertThat(recover(lost, ensemble, 1)).contains("no bookie " + lost + " is missing; headrace doctor");
+            assertThat(run(ensemble, 0, "recover")).contains("all ledgers are fully replicated");
+            assertThat(run(ensemble, 0, "recover", "--check")).contains("all ledgers are fully replicated");
+            assertThat(recover(lost, ensemble, 1))
+                    .contains("bookie " + lost + " is not listed as missing; run headrace doctor");
         }
     }
 
@@ -91,7 +93,7 @@ final class ClusterCommandsTest {
         return run(ensemble, exitCode, "recover", bookie);
     }
 
-    /** Runs a command, and returns what it says. */
+    /** Runs a command and returns its output. */
     private static String run(TestEnsemble ensemble, int exitCode, String... command) {
         ByteArrayOutputStream said = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(said, true, StandardCharsets.UTF_8);

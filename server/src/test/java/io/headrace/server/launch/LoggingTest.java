@@ -55,7 +55,7 @@ final class LoggingTest {
         assertThat(text("org.apache", null)).matches("[^ ]+ WARN  Some: a line\\R");
     }
 
-    /** A line as the appender of this logger writes it. */
+    /** Formats a message with the encoder of the given logger's appender. */
     private String text(String logger, @Nullable Throwable cause) {
         LoggingEvent event = new LoggingEvent("", context.getLogger("a.Some"), Level.WARN, "a line", cause, null);
         ConsoleAppender<?> appender = (ConsoleAppender<?>)

@@ -1,6 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
-/** What is measured has a name that is told everywhere alike. */
+/** Tests for metric output and for consistent metric names across generated files. */
 @NullMarked
 package io.headrace.server.metrics;
 

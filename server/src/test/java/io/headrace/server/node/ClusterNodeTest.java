@@ -35,7 +35,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class ClusterNodeTest {
 
-    /** As after a boot at which the shared directory is mounted too late: an empty one looks like a storage, too. */
+    /**
+     * Simulates a shared directory that is mounted too late after a reboot. The empty mount point looks like valid
+     * storage.
+     */
     @Test
     @Timeout(120)
     void aNodeWithAnotherStorageDoesNotStart(@TempDir Path directory) throws Exception {
@@ -49,7 +52,7 @@ final class ClusterNodeTest {
         }
     }
 
-    /** Their checkpoints would have the same names. */
+    /** The checkpoint names of the two clusters would collide. */
     @Test
     @Timeout(240)
     void aClusterDoesNotStartWithTheStorageOfAnother(@TempDir Path directory) throws Exception {
@@ -81,12 +84,15 @@ final class ClusterNodeTest {
                 null));
     }
 
-    /** Tried one after the other they are free, and the later one would be said to be another program's. */
+    /** Checked individually, both ports are free, and the later bind failure would be blamed on another process. */
     @Test
     void portsOfOneNumberAreToldFromThoseOfOtherPrograms(@TempDir Path directory) throws Exception {
         String port = Integer.toString(TestPorts.next());
         assertRefused(
-                directory, Map.of("controller-port", port, "bus-port", port), "--bus-port is " + port, "of its own");
+                directory,
+                Map.of("controller-port", port, "bus-port", port),
+                "--bus-port is " + port,
+                "assign a different port");
     }
 
     @Test
@@ -94,7 +100,7 @@ final class ClusterNodeTest {
         Path file = Files.createFile(directory.resolve("file"));
         try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String port = Integer.toString(other.getLocalPort());
-            // What is looked at next.
+            // Failing at the next startup step proves that the port check passed.
             assertRefused(file, Map.of("roles", "controller", "store-port", port), "the data directory", "is a file");
         }
     }
@@ -113,7 +119,7 @@ final class ClusterNodeTest {
                 .hasMessageContainingAll(words);
     }
 
-    /** They would close while what they need is ended. */
+    /** Otherwise the partitions would close while their dependencies are shutting down. */
     @Test
     @Timeout(60)
     void aNodeThatEndsWaitsUntilItsPartitionsAreGivenBack() throws Exception {
@@ -137,7 +143,7 @@ final class ClusterNodeTest {
         assertThat(handedOver.get()).isTrue();
     }
 
-    /** They would be away for longer than if the node had been killed. */
+    /** Otherwise the partitions would be unavailable for longer than after a crash. */
     @Test
     @Timeout(120)
     void partitionsThatAreNotGivenBackInTimeAreFreeAllTheSame(@TempDir Path directory) throws Exception {

@@ -55,7 +55,7 @@ final class ClusterRebuildTest {
         return cluster.tier2.resolve("checkpoints/checkpoints");
     }
 
-    /** Stops the node, and leaves these partitions without a log and with the checkpoints of an earlier time. */
+    /** Stops the node, destroys the logs of the given partitions, and rolls back their checkpoints. */
     private void loseLogs(String partitions, Path earlierCheckpoints) throws Exception {
         cluster.stopNodes();
         for (String partition : partitions.split(",", -1)) {
@@ -85,7 +85,7 @@ final class ClusterRebuildTest {
         cluster.expect(0, "kvt put shop/prices tea 3");
         assertThat(cluster.expect(1, rebuild + " --apply")).contains("stop all nodes first");
         assertThat(cluster.expect(2, rebuild + " --partition segments-9")).contains("unknown partition");
-        assertThat(cluster.expect(1, rebuild + "/typo")).contains("has no data of a cluster");
+        assertThat(cluster.expect(1, rebuild + "/typo")).contains("contains no cluster data");
         try (TestEnsemble other = TestEnsemble.start(directory.resolve("other"))) {
             assertThat(cluster.expect(1, rebuild + " --apply --zookeeper " + other.connectString()))
                     .contains("running nodes use this storage");

@@ -31,7 +31,7 @@ final class ClusterSecurityTest {
     void aProcessIsSecuredAsAWholeOrNotAtAll() throws Exception {
         Path damaged = Files.writeString(folder.resolve("damaged.pem"), "-----BEGIN CERTIFICATE-----\n");
         refused(Map.of("security", "on"), "--cluster-certificate", "headrace cluster certificate");
-        refused(Map.of("cluster-certificate", damaged.toString()), "needs --security on");
+        refused(Map.of("cluster-certificate", damaged.toString()), "requires --security on");
         refused(
                 Map.of("security", "on", "cluster-certificate", damaged.toString()),
                 "authority.pem",
@@ -46,7 +46,7 @@ final class ClusterSecurityTest {
                 .isEmpty();
     }
 
-    /** The other machines would refuse the certificate of a new one. */
+    /** The other machines would reject certificates from a new CA. */
     @Test
     void anAuthorityWhoseKeyIsAwayIsNotReplaced() throws Exception {
         ClusterSecurity.prepare(folder, List.of("one.test"));
@@ -76,6 +76,6 @@ final class ClusterSecurityTest {
                 Optional.of(new ProcessCertificate(two, folder.resolve(Certificates.AUTHORITY_FILE)));
         assertThatThrownBy(() -> ServerSecurity.ofNode(Settings.resolve(Map.of(), Map.of(), null), certificate))
                 .isInstanceOf(StartException.class)
-                .hasMessageContaining("there is no " + folder.resolve("accounts"));
+                .hasMessageContaining(folder.resolve("accounts") + " does not exist");
     }
 }

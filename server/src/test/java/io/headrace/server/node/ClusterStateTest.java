@@ -36,7 +36,7 @@ final class ClusterStateTest {
         assertThat(state.storeOf(SEGMENT)).isCompletedWithValue(Optional.of(STORE));
     }
 
-    /** The published client would go on asking there when that node has ended. */
+    /** The Pravega client would keep retrying that address after the node has stopped. */
     @Test
     void clientsAreNotSentToANodeThatLeaves() {
         ClusterState state = patient();
@@ -70,7 +70,7 @@ final class ClusterStateTest {
         assertThat(state.isElsewhere(0)).isFalse();
     }
 
-    /** Their replies would find no way back. */
+    /** Replies cannot be routed to an unregistered node. */
     @Test
     void commandsWaitUntilTheirNodeIsAnnounced() {
         String partition = NodePartitions.segmentsName(0);
@@ -92,7 +92,7 @@ final class ClusterStateTest {
                 Duration.ofDays(1));
     }
 
-    /** Node a gives its partitions away, and node b stays. */
+    /** Returns a view in which node a is draining and node b is active. */
     private static ClusterView leaving(String owner) {
         NodeInfo a = new NodeInfo("a", STORE, OTHER, OTHER, OTHER, Set.of(Role.STORE), 0);
         NodeInfo b = new NodeInfo("b", OTHER, OTHER, OTHER, OTHER, Set.of(Role.STORE), 1);

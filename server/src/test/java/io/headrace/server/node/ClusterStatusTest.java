@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands that speak for the cluster report the faults of every node. */
+/** Verifies that cluster-wide commands report the faults of every node. */
 @Timeout(240)
 final class ClusterStatusTest {
     @TempDir

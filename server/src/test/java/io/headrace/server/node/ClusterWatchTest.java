@@ -81,7 +81,9 @@ final class ClusterWatchTest {
         unreachablePorts.remove(12);
         assertThat(look().getJsonObject("unreachable")).isEmpty();
         unreachablePorts.add(12);
-        assertThat(look().getJsonObject("unreachable")).as("once is not enough").isEmpty();
+        assertThat(look().getJsonObject("unreachable"))
+                .as("after a single failure")
+                .isEmpty();
         nodes.remove("b");
         assertThat(look().getJsonObject("unreachable")).isEmpty();
     }

@@ -31,13 +31,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Damaged chunks and checkpoints in a cluster, as readers and operators see them. */
+/** Tests how corrupt chunks and checkpoints in a cluster are reported to readers and operators. */
 @Timeout(300)
 final class DamagedChunkTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final String STREAM = "shop/orders";
 
-    /** Each event takes 17 bytes; the 51st is damaged. */
+    /** Each event takes 17 bytes; the 51st is corrupt. */
     private static final String ERROR =
             "damaged data: stream shop/orders, segment shop/orders/0.#epoch.0, offsets 850 to 867";
 
@@ -56,7 +56,7 @@ final class DamagedChunkTest {
         cluster.createStream(STREAM);
         cluster.writeAndFlush(STREAM, 100, 150);
         cluster.writeAndFlush(STREAM, 150, 151);
-        // The server notes an event boundary in each second.
+        // The server records one event boundary per second.
         long second = Instant.now().getEpochSecond();
         while (Instant.now().getEpochSecond() == second) {
             TimeUnit.MILLISECONDS.sleep(20);

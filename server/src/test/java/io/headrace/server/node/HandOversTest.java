@@ -37,7 +37,7 @@ final class HandOversTest {
         assertThat(handOvers.haveEnded()).isTrue();
     }
 
-    /** As when all nodes are stopped at once. */
+    /** This happens when all nodes are stopped at the same time. */
     @Test
     void nobodyWaitsIfNoNodeCanTakeThePartition() {
         handOvers.changed(view(0, 1, ownedBy("a")));

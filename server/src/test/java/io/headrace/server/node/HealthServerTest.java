@@ -31,7 +31,7 @@ final class HealthServerTest {
 
     @Test
     void theReportSaysInWordsThatTheDiskDoesNotAnswer() {
-        assertThat(diskUnansweredFor(Health.SILENT_SECONDS).problem()).isEqualTo("the disk has not answered for 10 s");
+        assertThat(diskUnansweredFor(Health.SILENT_SECONDS).problem()).isEqualTo("the disk has not responded for 10 s");
         assertThat(diskUnansweredFor(Health.SILENT_SECONDS - 1).problem()).isEmpty();
     }
 

@@ -35,14 +35,14 @@ import org.jspecify.annotations.Nullable;
 final class InProcessCluster implements AutoCloseable {
     final Path tier2;
 
-    /** Holds the data of ZooKeeper and the bookie. */
+    /** Holds the ZooKeeper and bookie data. */
     final Path ensembleDirectory;
 
     private final Path directory;
     private final List<Server<Addresses>> nodes = new ArrayList<>();
     private @Nullable TestEnsemble ensemble;
 
-    /** The outcome of a command; {@code output} has both standard streams. */
+    /** The result of a command. {@code output} combines standard output and standard error. */
     record Result(int exitCode, String output) {}
 
     InProcessCluster(Path directory) {
@@ -59,7 +59,7 @@ final class InProcessCluster implements AutoCloseable {
         return Objects.requireNonNull(ensemble).connectString();
     }
 
-    /** @param overrides names and values of settings, alternating */
+    /** @param overrides alternating setting names and values */
     Addresses startNode(String... overrides) {
         String id = "node-" + nodes.size();
         Map<String, String> options = new HashMap<>(Map.of(
@@ -156,7 +156,7 @@ final class InProcessCluster implements AutoCloseable {
         expect(0, "stream create " + stream);
     }
 
-    /** The events {@code from} (inclusive) to {@code to} (exclusive), one per line. */
+    /** Returns the events {@code from} (inclusive) to {@code to} (exclusive), one per line. */
     static String events(int from, int to) {
         return IntStream.range(from, to).mapToObj(i -> "event-" + i + "\n").collect(Collectors.joining());
     }
@@ -188,7 +188,7 @@ final class InProcessCluster implements AutoCloseable {
         }
     }
 
-    /** Stops all processes. They can be started again. */
+    /** Stops the nodes, the bookie and ZooKeeper. They can be restarted. */
     void stop() {
         stopNodes();
         if (ensemble != null) {

@@ -39,7 +39,7 @@ final class MetadataRollbackTest {
 
             DirectoryTrees.restore(older, cluster.ensembleDirectory);
             cluster.startEnsemble();
-            // A supervisor retries; the metadata must not catch up that way.
+            // Repeated restarts by a supervisor must not make the stale metadata appear current.
             for (int attempt = 0; attempt < 10; attempt++) {
                 assertThatThrownBy(cluster::startNode)
                         .isInstanceOf(StartException.class)

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two nodes in this process, one of which is reached at other ports than those that it listens on, as behind NAT. */
+/** Tests two in-process nodes, one of which advertises forwarded ports as if it were behind NAT. */
 @Timeout(180)
 final class NodesTest {
     private static final List<String> LISTENERS = List.of("controller", "store", "http", "bus");
@@ -58,7 +58,7 @@ final class NodesTest {
 
     private String zooKeeper = "";
 
-    /** A node that runs. */
+    /** A running node. */
     private record Node(Server<Addresses> server, Map<String, Forwarder> forwarders) implements AutoCloseable {
         Forwarder forwarder(String listener) {
             return Objects.requireNonNull(forwarders.get(listener));
@@ -153,7 +153,7 @@ final class NodesTest {
         }
     }
 
-    /** Load balancers must send no more clients, while writers that have not heard of the move yet must still be told. */
+    /** Load balancers must stop routing to the node, but writers with a stale address must still be redirected. */
     @Test
     void aNodeThatEndsIsNotReadyButStillAnswersForASecond() throws Exception {
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"))) {
@@ -174,7 +174,7 @@ final class NodesTest {
                     assertThat(status).hasValue(503);
                     TimeUnit.MILLISECONDS.sleep(10);
                 }
-                // A node that has given up its hand-over does not linger.
+                // A node does not linger after a handover timeout.
                 long earliest = Math.min(lastOwned + TimeUnit.SECONDS.toNanos(1), begun + TimeUnit.SECONDS.toNanos(4));
                 assertThat(System.nanoTime()).isGreaterThan(earliest);
                 ended.get();
@@ -189,7 +189,7 @@ final class NodesTest {
         }
     }
 
-    /** Empty if the node does not answer. */
+    /** Returns the readiness status code, or empty if the node does not respond. */
     private static OptionalInt readiness(Node node) throws InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create(node.http() + "/health/ready"))
                 .build();
@@ -212,13 +212,13 @@ final class NodesTest {
         return HTTP.send(request, BodyHandlers.ofString()).statusCode();
     }
 
-    /** Starts a second node of the same name; the result is what it says. */
+    /** Starts a second node with the same name and returns its error message. */
     private CompletableFuture<String> startAgain(String id) throws IOException {
         Map<String, String> options = options(id);
         options.put("data", directory.resolve("impostor").toString());
         return CompletableFuture.supplyAsync(() -> {
             try (Node node = start(options)) {
-                return "it has started: " + node;
+                return "started unexpectedly: " + node;
             } catch (StartException e) {
                 return String.valueOf(e.getMessage());
             } catch (IOException e) {
@@ -299,7 +299,7 @@ final class NodesTest {
                 .isNotEqualTo("headrace_store_events_total 0.0");
         assertThat(get(node.http() + "/health/live")).contains("live");
         assertThat(get(node.http() + "/health/ready")).contains("ready");
-        assertThat(get(node.http() + "/nowhere")).contains("nothing at this path");
+        assertThat(get(node.http() + "/nowhere")).contains("no resource exists at this path");
         assertThat(get(node.http() + "/metrics"))
                 .contains(
                         "headrace_http_responses_total{class=\"2xx\"} ",
@@ -344,13 +344,16 @@ final class NodesTest {
         assertThat(uses.get()).isGreaterThan(1);
     }
 
-    /** Asks both nodes, of which one at most has what it takes, until the future ends; each call must succeed. */
+    /**
+     * Alternates requests between both nodes until the future completes. At most one node owns the partition, but every
+     * request must succeed.
+     */
     private static int use(Node a, Node b, CompletableFuture<Void> end) throws Exception {
         int uses = 0;
         while (!end.isDone() || uses < 2) {
             Node node = uses % 2 == 0 ? a : b;
             String streams = node.http() + "/v1/scopes/" + STREAM.scope() + "/streams";
-            // A repeat of what was done already is told that it exists, like any client's.
+            // An internal retry of a completed creation returns 409, just like a client retry.
             assertThat(post(streams, newStream("n" + uses))).isIn(201, 409);
             HttpRequest get =
                     HttpRequest.newBuilder(URI.create(streams + "/n" + uses)).build();

@@ -26,9 +26,9 @@ final class SteadyClockTest {
         timeOfDay -= 3_000;
         assertThat(clock.millis()).as("set back").isEqualTo(1_005_010);
         pass(2_000);
-        assertThat(clock.millis()).as("at half the pace").isEqualTo(1_006_010);
+        assertThat(clock.millis()).as("at half speed").isEqualTo(1_006_010);
         pass(4_000);
-        assertThat(clock.millis()).as("they meet").isEqualTo(1_008_010);
+        assertThat(clock.millis()).as("wall clock has caught up").isEqualTo(1_008_010);
         pass(10);
         assertThat(clock.millis()).isEqualTo(timeOfDay).isEqualTo(1_008_020);
     }

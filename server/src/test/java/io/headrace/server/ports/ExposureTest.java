@@ -56,7 +56,7 @@ final class ExposureTest {
         }
     }
 
-    /** A certificate need not have the address that the ports are bound to. */
+    /** The certificate need not contain the bind address. */
     @Test
     void aServerUsesTheNameInItsCertificateItself() {
         Exposure exposure = exposure(Map.of("host", "0.0.0.0", "security", "on", "advertised-host", "a.test"));

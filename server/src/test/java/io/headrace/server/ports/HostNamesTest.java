@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a page gets whose name leads to this machine: to its browser the server is the page's own. */
+/**
+ * Tests the protection against DNS rebinding, which makes a browser treat the server as same-origin with a malicious
+ * page.
+ */
 @Timeout(120)
 final class HostNamesTest {
     private static final List<String> PATHS = List.of("/health", "/v1/scopes", "/v1/socket", "/debug/process");
@@ -43,7 +46,7 @@ final class HostNamesTest {
             for (String path : PATHS) {
                 for (String stranger : List.of("evil.example:" + port, "evil.example", "127.0.0.1.evil.example", "")) {
                     assertThat(answer(server, path, stranger))
-                            .as(path + " of " + stranger)
+                            .as(path + " with host " + stranger)
                             .startsWith("HTTP/1.1 421 ")
                             .contains("advertised-http");
                 }

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Timeout;
 final class OpenPortsTest {
     private static final int CLIENTS = 4;
 
-    /** Of HTTP/2: a hundred calls at a time. */
+    /** An HTTP/2 SETTINGS frame that allows 100 concurrent streams. */
     private static final byte[] SETTINGS = {0, 0, 6, 4, 0, 0, 0, 0, 0, 0, 3, 0, 0, 0, 100};
 
     private final int port = TestPorts.next();
@@ -62,7 +62,7 @@ final class OpenPortsTest {
         return new Socket(InetAddress.getLoopbackAddress(), port);
     }
 
-    /** Tells everybody its number. */
+    /** Sends its number to every client. */
     private final class Greeter extends AbstractVerticle {
         private final int number;
 
@@ -114,7 +114,9 @@ final class OpenPortsTest {
         }
     }
 
-    /** A client of gRPC needs to be told settings, or its calls fail, and may have more to ask than they allow at a time. */
+    /**
+     * gRPC calls fail without a SETTINGS frame, and a client may have more pending calls than the stream limit allows.
+     */
     @Test
     void whoCallsBeforeTheServerIsTakenForItsClientAtOnceAndAnsweredLater() throws Exception {
         String host = InetAddress.getLoopbackAddress().getHostAddress();
@@ -142,7 +144,7 @@ final class OpenPortsTest {
                 assertThat(answers).noneMatch(Future::isComplete);
                 ports.letIn();
                 for (Future<Buffer> answer : answers) {
-                    assertThat(Await.result("answering", answer, Duration.ofSeconds(30)))
+                    assertThat(Await.result("awaiting the response", answer, Duration.ofSeconds(30)))
                             .hasToString("served");
                 }
                 Await.result("closing", client.close(), Duration.ofSeconds(30));
@@ -178,7 +180,7 @@ final class OpenPortsTest {
     void twoPortsWithOneNumberAreNotTakenForAnotherProgram() {
         assertThatThrownBy(() -> open(List.of(Settings.STORE_PORT, Settings.STORE_PORT)))
                 .isInstanceOf(StartException.class)
-                .hasMessageContaining("give each a number of its own");
+                .hasMessageContaining("assign a different port to each listener");
         open().close();
     }
 

@@ -37,7 +37,7 @@ final class SettingsTest {
         assertThat(settings.get(Settings.DATA)).isAbsolute();
     }
 
-    /** Ports that no browser connects to (https://fetch.spec.whatwg.org/#port-blocking), of those above 1023. */
+    /** Browsers block these ports above 1023 (https://fetch.spec.whatwg.org/#port-blocking). */
     @Test
     void browsersReachTheUsualHttpPort() {
         assertThat(Settings.resolve(Map.of(), Map.of(), null).get(Settings.HTTP_PORT))
@@ -74,7 +74,7 @@ final class SettingsTest {
         assertThat(Settings.resolve(Map.of(), variable, null).get(PORT)).isEqualTo(7);
     }
 
-    /** An orchestrator puts variables of its own under the names of services, such as headrace and headrace-controller. */
+    /** Kubernetes injects variables named after services, such as headrace and headrace-controller. */
     @Test
     void variablesOfOthersAreIgnored() {
         Map<String, String> variables = Map.of(
@@ -101,7 +101,7 @@ final class SettingsTest {
                         second -> assertThat(second).contains("HEADRACE_HOME is ignored", "headrace config"));
     }
 
-    /** Those of Kubernetes are for services named headrace and headrace-http, each with a port that has a name. */
+    /** Simulates the Kubernetes services headrace and headrace-http, each with a named port. */
     @Test
     void thereIsNoComplaintAboutVariablesOfOthers() {
         Map<String, String> environment = new HashMap<>();
@@ -132,9 +132,9 @@ final class SettingsTest {
         refused(
                 Map.of(),
                 file("controler-port=1"),
-                "no setting \"controler-port\"",
+                "unknown setting \"controler-port\"",
                 "did you mean \"controller-port\"?");
-        refused(Map.of(), file("zzzzzz=1"), "no setting \"zzzzzz\"", "known are data, host");
+        refused(Map.of(), file("zzzzzz=1"), "unknown setting \"zzzzzz\"", "valid settings are data, host");
     }
 
     @Test
@@ -157,13 +157,13 @@ final class SettingsTest {
     void timesHaveUnits() {
         assertThat(Settings.WATERMARK_PERIOD.defaultText()).isEqualTo("10s");
         assertThat(Settings.RETENTION_PERIOD.defaultText()).isEqualTo("30min");
-        assertThat(Settings.RETENTION_PERIOD.allowed()).startsWith("a time from 1s to 24h, ");
+        assertThat(Settings.RETENTION_PERIOD.allowed()).startsWith("a duration from 1s to 24h, ");
         for (String text : List.of("90s", "90000ms")) {
             Settings settings = Settings.resolve(Map.of("watermark-period", text), Map.of(), null);
             assertThat(settings.get(Settings.WATERMARK_PERIOD)).isEqualTo(Duration.ofSeconds(90));
         }
         for (String text : List.of("", "90", "s", "-1s", "1.5s", "1m", "1 h", "999ms", "61min", "9999999999s")) {
-            refused(Map.of("watermark-period", text), null, "\"" + text + "\"", "a time from 1s to 1h");
+            refused(Map.of("watermark-period", text), null, "\"" + text + "\"", "a duration from 1s to 1h");
         }
     }
 

@@ -70,7 +70,7 @@ final class DataDirectoryTest {
             Files.writeString(file, damaged);
             assertThatExceptionOfType(StartException.class)
                     .isThrownBy(() -> readOrCreate(Map.of()))
-                    .withMessageContaining("is damaged");
+                    .withMessageContaining("is corrupt");
             assertThat(file).hasContent(damaged);
         }
     }

@@ -20,10 +20,10 @@ final class LagBoundTest {
     @Test
     void theyWaitForALittleOfItOnlySoThatNoWaitIsLong() {
         holds(4 * GIB);
-        assertThat(holds(4 * GIB - (1 << 20))).as("nearly as much").isTrue();
+        assertThat(holds(4 * GIB - (1 << 20))).as("just below the limit").isTrue();
         assertThat(holds(4 * GIB - (5 << 20))).isFalse();
         assertThat(holds(4 * GIB - (1 << 20)))
-                .as("before the bound is reached again")
+                .as("before the limit is reached again")
                 .isFalse();
         assertThat(holds(5 * GIB)).isTrue();
     }

@@ -119,7 +119,7 @@ final class StorageClaimTest {
                 .withMessageContaining(REFUSED);
     }
 
-    /** A copy of the directory has the link only. */
+    /** A copy of the data directory contains only the symlink, so it shares the storage. */
     @Test
     void aDefaultStorageThatIsALinkIsGuardedToo() throws IOException {
         TestServer.in(data).close();
@@ -131,7 +131,7 @@ final class StorageClaimTest {
                 .withMessageContaining(REFUSED);
     }
 
-    /** Does with the storage what a server on this directory does when it starts, and ends. */
+    /** Claims the storage as a server starting on this directory would, then closes it. */
     private void start(Path directory) {
         try (ChunkStorage chunks = chunks(directory);
                 ChunkStorage longTerm = ChunkStorages.open(storage.toUri());

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Turns what went wrong at the server into a message that says what to try next. */
+/** Translates client exceptions into CLI errors that suggest a remedy. */
 public final class Advice {
     private static final int MOST_NAMES = 10_000;
     private static final long SECONDS = 5;
@@ -24,9 +24,9 @@ public final class Advice {
     private Advice() {}
 
     /**
-     * What the user is told of a failure, and what he can do.
+     * Returns the user-facing error for a failure.
      *
-     * @param subject what the command was about; null if it is nothing that has a name
+     * @param subject the resource that the command operated on, or null if there is none
      */
     public static CommandException on(HeadraceException cause, HeadraceClient client, @Nullable Subject subject) {
         if (cause instanceof NotFoundException && subject != null) {
@@ -37,18 +37,19 @@ public final class Advice {
 
     private static String next(HeadraceException cause) {
         if (cause instanceof UnavailableException) {
-            return "; try again, or give it longer with --timeout; headrace doctor --controller HOST:PORT looks for why";
+            return "; retry, increase --timeout, or diagnose with: headrace doctor --controller HOST:PORT";
         }
         if (cause instanceof OverloadedException) {
-            return "; try again with less at a time";
+            return "; reduce the load and retry";
         }
         if (cause instanceof SealedException) {
-            return "; it can be read, takes no more data and is not truncated by hand: write to another one, or delete it";
+            return "; a sealed stream is read-only and cannot be truncated manually; write to another stream"
+                    + " or delete this one";
         }
         if (cause instanceof TruncatedException) {
-            return "; begin at what is left, with --from earliest";
+            return "; use --from earliest to read the remaining events";
         }
-        return cause instanceof ProtocolException ? "; is it a server of Headrace or Pravega 0.13?" : "";
+        return cause instanceof ProtocolException ? "; check that the server is Headrace or Pravega 0.13" : "";
     }
 
     private static CommandException notFound(HeadraceException cause, HeadraceClient client, Subject subject) {
@@ -57,20 +58,20 @@ public final class Advice {
                 .onErrorReturnItem(true)
                 .blockingGet()) {
             Subject scope = Subject.scope(subject.scope());
-            return CommandException.failed(
-                    "there is no scope " + subject.scope() + see(subject.scope(), names(client, scope), scope.listing())
-                            + ", or make it with: headrace scope create " + subject.scope());
+            return CommandException.failed("scope " + subject.scope() + " does not exist"
+                    + see(subject.scope(), names(client, scope), scope.listing())
+                    + ", or create it with: headrace scope create " + subject.scope());
         }
         List<String> names = names(client, subject);
-        // Something else may be missing, such as a transaction of it.
+        // The subject may exist while a related resource, such as a transaction, is missing.
         boolean there = names.contains(subject.name());
         return CommandException.failed(
                 cause.getMessage() + (there ? "" : see(subject.name(), names, subject.listing())));
     }
 
-    /** Says that something does not exist, and what has a similar name. */
+    /** Returns an error for a missing resource that suggests a similar name. */
     public static CommandException absent(String kind, HeadraceClient client, Subject subject) {
-        return notFound(new NotFoundException("there is no " + kind + " " + subject.name()), client, subject);
+        return notFound(new NotFoundException(kind + " " + subject.name() + " does not exist"), client, subject);
     }
 
     private static List<String> names(HeadraceClient client, Subject subject) {
@@ -84,9 +85,9 @@ public final class Advice {
     }
 
     /**
-     * What to look at if there is nothing of a name: what has a similar one, and the rest.
+     * Returns a hint for an unknown name: the closest match, if any, and how to list all names.
      *
-     * @param listing command that prints all names
+     * @param listing the command that lists all names
      */
     static String see(String typed, List<String> names, String listing) {
         return Nearest.name(typed, names)

@@ -10,7 +10,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
-/** How a command that examines servers logs in to one with access control. */
+/** Credentials and TLS settings that diagnostic commands use to connect to a secured server. */
 public final class CommandLogin {
     private static final String TLS = "tls://";
     private static final String USER = "--user";
@@ -29,22 +29,21 @@ public final class CommandLogin {
 
     /** Adds the options that {@link #of} reads. */
     public static CommandSpec with(CommandSpec command) {
-        return command.addOption(
-                        option(USER, "NAME", "Who you are, if the server asks (also: " + Variables.USER + ")."))
+        return command.addOption(option(USER, "NAME", "Username for authentication (env: " + Variables.USER + ")."))
                 .addOption(option(
                         PASSWORD_FILE,
                         "FILE",
-                        "Has the password in its first line (also: " + Variables.PASSWORD_FILE
-                                + "). Default: you are asked for it."))
+                        "File whose first line is the password (env: " + Variables.PASSWORD_FILE
+                                + "). Default: prompt."))
                 .addOption(option(
                         CERTIFICATE,
                         "FILE",
-                        "Your certificate with its private key, in PEM, in place of a password (also: "
+                        "PEM file with a client certificate and private key, used instead of a password" + " (env: "
                                 + Variables.CERTIFICATE + ")."))
                 .addOption(option(
                         TRUST,
                         "FILE",
-                        "Certificate of a server with --security on, or of its authority, in PEM (also: "
+                        "PEM file with the server or CA certificate, for servers with --security on" + " (env: "
                                 + Variables.TRUST + ")."));
     }
 
@@ -56,7 +55,10 @@ public final class CommandLogin {
                 .build();
     }
 
-    /** Empty if no option says that the server encrypts. May ask for the password. */
+    /**
+     * Returns the configured login, or empty if no option or environment variable implies TLS. May prompt for the
+     * password.
+     */
     public static Optional<CommandLogin> of(ParseResult command, Map<String, String> environment) {
         Identity identity = new Identity(
                         command.matchedOptionValue(USER, ""),
@@ -67,27 +69,27 @@ public final class CommandLogin {
         return identity.equals(Identity.NONE) ? Optional.empty() : Optional.of(new CommandLogin(identity));
     }
 
-    /** As nobody, to a server whose authority is known. */
+    /** Creates an anonymous login that trusts the given CA. */
     public static CommandLogin trusting(Path authority) {
         return new CommandLogin(new Identity("", "", "", authority.toString()));
     }
 
-    /** An address without the scheme that says that a server encrypts. */
+    /** Removes the {@code tls://} prefix from an address, if present. */
     public static String withoutScheme(String address) {
         return address.startsWith(TLS) ? address.substring(TLS.length()) : address;
     }
 
-    /** What to send as {@code authorization}; empty for nothing. */
+    /** Returns the {@code authorization} header value, or an empty string if no user is set. */
     public String authorization() {
         return authorization;
     }
 
-    /** PEM file with trusted certificates; empty for what Java trusts. */
+    /** Returns the PEM file with trusted certificates, or empty to use the JVM's trust store. */
     public Optional<Path> trust() {
         return identity.trust().isEmpty() ? Optional.empty() : Optional.of(Path.of(identity.trust()));
     }
 
-    /** For connections by TLS. */
+    /** Creates an SSL context for TLS connections. */
     public SSLContext tls() {
         return identity.tls();
     }

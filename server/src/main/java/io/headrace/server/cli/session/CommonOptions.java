@@ -10,9 +10,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The options that every command has, and where it finds its console. */
+/** Options shared by all commands. Also provides access to the console. */
 public class CommonOptions {
-    /** The command that has these options. */
+    /** The command that these options are mixed into. */
     @Spec(Spec.Target.MIXEE)
     @Nullable
     CommandSpec command;
@@ -20,7 +20,7 @@ public class CommonOptions {
     @Option(
             names = {"-o", "--output"},
             paramLabel = "table|json",
-            description = "How to print the answer; json is one object on each line. Default: table.")
+            description = "Output format; json prints one object per line. Default: table.")
     Output output = Output.TABLE;
 
     @Option(
@@ -33,9 +33,10 @@ public class CommonOptions {
         return (Console) Objects.requireNonNull(root().userObject());
     }
 
-    /** The command line as a whole. */
+    /** Returns the root command. */
     public final CommandSpec root() {
-        return Objects.requireNonNull(command, "not part of a command").root();
+        return Objects.requireNonNull(command, "options are not attached to a command")
+                .root();
     }
 
     public final Printer printer() {

@@ -21,8 +21,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The servers that have a name: a file of properties, {@code NAME.controller} and {@code NAME.http} for each, how
- * to log in there, without a secret, and {@code current} for the one that is used when nothing else is said.
+ * Stores named server connections in a properties file. Each context has {@code NAME.controller}, {@code NAME.http} and
+ * authentication settings, but no secrets. The {@code current} property names the default context.
  */
 public final class Contexts {
     private static final String CURRENT = "current";
@@ -41,7 +41,7 @@ public final class Contexts {
         this.environment = environment;
     }
 
-    /** Those of the user who runs the command. */
+    /** Returns the contexts of the current operating system user. */
     public static Contexts of(Console console) {
         Map<String, String> environment = console.environment();
         String home = environment.getOrDefault("HOME", System.getProperty("user.home", "."));
@@ -50,8 +50,8 @@ public final class Contexts {
     }
 
     /**
-     * The server to talk to: what the command line says wins over the environment, that over the current context, that over a
-     * server on this machine. The HTTP port that the environment names is not that of a server that the command line names.
+     * Resolves the server to connect to. The order of precedence is command line, environment, current context, local
+     * server. The HTTP address from the environment is ignored if the command line selects a server.
      */
     public ServerContext resolve(
             @Nullable String controllers, @Nullable String http, @Nullable String context, Identity identity) {
@@ -66,10 +66,10 @@ public final class Contexts {
     }
 
     /**
-     * A context for a command that talks to two servers. The login in the environment is for one of them at best, so it only completes
-     * that of a context which names the same user.
+     * Resolves a context for a command that connects to two servers. Credentials from the environment apply to at most
+     * one of them, so they are used only to complete a context with the same user.
      *
-     * @throws CommandException if there is none of that name
+     * @throws CommandException if the context does not exist
      */
     public ServerContext resolveOneOfTwo(String name) {
         ServerContext context = get(name);
@@ -95,14 +95,14 @@ public final class Contexts {
     }
 
     /**
-     * The context of that name.
+     * Returns the context with the given name.
      *
-     * @throws CommandException if there is none of that name
+     * @throws CommandException if the context does not exist
      */
     public ServerContext get(String name) {
         ServerContext context = all().get(name);
         if (context == null) {
-            throw CommandException.failed("there is no context " + name
+            throw CommandException.failed("context " + name + " does not exist"
                     + Advice.see(name, List.copyOf(all().keySet()), "headrace context list"));
         }
         return context;
@@ -134,7 +134,7 @@ public final class Contexts {
         return Optional.ofNullable(load().getProperty(CURRENT));
     }
 
-    /** Adds a context, or changes it; the first one is used from then on. */
+    /** Adds or updates a context, and makes it the current context if none is set. */
     public void put(ServerContext context) {
         Properties properties = load();
         properties.setProperty(context.name() + CONTROLLER, context.controllers());
@@ -172,9 +172,9 @@ public final class Contexts {
             try (Reader reader = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
                 properties.load(reader);
             } catch (IOException e) {
-                throw CommandException.failed(file + " cannot be read: " + FileProblem.of(e));
+                throw CommandException.failed("cannot read " + file + ": " + FileProblem.of(e));
             } catch (IllegalArgumentException e) {
-                throw CommandException.failed(file + " is damaged (" + e.getMessage() + "): correct it, or delete it");
+                throw CommandException.failed(file + " is corrupt (" + e.getMessage() + "); fix or delete it");
             }
         }
         return properties;
@@ -186,11 +186,11 @@ public final class Contexts {
             Path directory = Files.createDirectories(file.toAbsolutePath().getParent());
             Path next = Files.createTempFile(directory, "contexts", ".new");
             try (Writer writer = Files.newBufferedWriter(next, StandardCharsets.UTF_8)) {
-                properties.store(writer, "Servers that headrace knows by name; see headrace context --help");
+                properties.store(writer, "Headrace CLI contexts; see headrace context --help");
             }
             Files.move(next, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
-            throw CommandException.failed(file + " cannot be written: " + FileProblem.of(e));
+            throw CommandException.failed("cannot write " + file + ": " + FileProblem.of(e));
         }
     }
 }

@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli.session;
 
-/** Names a reader group: the scope that it is in, and its name there. */
+/** The scope-qualified name of a reader group. */
 public record GroupName(String scope, String name) {
 
     /**
-     * Reads {@code scope/group}.
+     * Parses {@code scope/group}.
      *
-     * @throws IllegalArgumentException if it is not of that form
+     * @throws IllegalArgumentException if the name is malformed
      */
     public static GroupName of(String scopedName) {
         int slash = scopedName.indexOf('/');

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.HttpsURLConnection;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the HTTP port of a server for what the client library does not offer. */
+/** Calls a server's HTTP API for operations that the client library does not support. */
 public final class HttpQueries {
     private static final int MAX_ANSWER_BYTES = 16 << 20;
     private static final int UNAVAILABLE = 503;
@@ -33,19 +33,20 @@ public final class HttpQueries {
     }
 
     /**
-     * The answer to {@code GET}. A server that is not ready answers with 503, and that counts as an answer.
+     * Sends a {@code GET} request and returns the response body. Also accepts status 503, which a server returns while
+     * it is not ready.
      *
-     * @throws CommandException if there is no answer, or not the expected one
+     * @throws CommandException if the request fails or the response is unexpected
      */
     public JsonObject get(String path) {
         return exchange(path, null).body();
     }
 
     /**
-     * Sends an idempotent request, and repeats it until the timeout while the response is 503.
+     * Sends an idempotent request, retrying on status 503 until the timeout expires.
      *
-     * @param body to send with {@code POST}; null for {@code GET}
-     * @throws CommandException unless the response is 200
+     * @param body the {@code POST} body, or null to send {@code GET}
+     * @throws CommandException if the final status is not 200
      */
     public JsonObject call(String path, @Nullable JsonObject body) throws InterruptedException {
         long start = System.nanoTime();
@@ -85,13 +86,13 @@ public final class HttpQueries {
             int status = connection.getResponseCode();
             JsonObject answer = read(status < 400 ? connection.getInputStream() : connection.getErrorStream());
             if (status != OK && status != UNAVAILABLE) {
-                throw CommandException.failed(answer.getString("detail", server + path + " answers " + status));
+                throw CommandException.failed(answer.getString("detail", server + path + " returned HTTP " + status));
             }
             return new Response(status, answer);
         } catch (IOException | DecodeException e) {
-            String problem = e instanceof DecodeException ? "no JSON" : String.valueOf(e.getMessage());
-            throw CommandException.failed("no valid answer from the HTTP port at " + server.getAuthority() + " ("
-                    + problem + "); say where it is with --http HOST:PORT");
+            String problem = e instanceof DecodeException ? "invalid JSON" : String.valueOf(e.getMessage());
+            throw CommandException.failed("no valid HTTP response from " + server.getAuthority() + " (" + problem
+                    + "); specify the address with --http HOST:PORT");
         }
     }
 

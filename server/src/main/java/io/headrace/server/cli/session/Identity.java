@@ -19,18 +19,18 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * As whom a command talks to a server, and how it knows the server. Passwords are never among the arguments, which other users of the
- * machine can see.
+ * The credentials and trust settings of a command. Passwords are never passed as arguments, because arguments are
+ * visible to other local users.
  *
- * @param user empty for nobody
- * @param passwordFile whose first line is the password; empty if he is asked for it
- * @param certificate PEM file with a certificate and its private key, which says who the user is; empty if there is none
- * @param trust PEM file with the certificate of the server or its authority; empty for what Java trusts
+ * @param user the username, or empty for none
+ * @param passwordFile a file whose first line is the password, or empty to prompt
+ * @param certificate a PEM file with the client certificate and private key, or empty for none
+ * @param trust a PEM file with the server or CA certificate, or empty to use the JVM's trust store
  */
 public record Identity(String user, String passwordFile, String certificate, String trust) {
     public static final Identity NONE = new Identity("", "", "", "");
 
-    /** What variables of the environment say. */
+    /** Reads an identity from environment variables. */
     static Identity of(Map<String, String> environment) {
         return new Identity(
                 environment.getOrDefault(Variables.USER, ""),
@@ -40,8 +40,8 @@ public record Identity(String user, String passwordFile, String certificate, Str
     }
 
     /**
-     * This one, and what it leaves open as {@code defaults} has it. Who names a user or a certificate does not get the name, password
-     * or certificate of somebody else.
+     * Returns this identity with unset fields taken from {@code defaults}. An identity with a user or certificate never
+     * inherits the credentials of a different principal.
      */
     Identity or(Identity defaults) {
         boolean isOther =
@@ -63,9 +63,9 @@ public record Identity(String user, String passwordFile, String certificate, Str
     }
 
     /**
-     * The same options, with this login and trust.
+     * Returns a copy of the options with these credentials and trust settings.
      *
-     * @throws CommandException if one of the files cannot be read
+     * @throws CommandException if a file cannot be read
      */
     public ClientOptions addTo(ClientOptions options) {
         ClientOptions known = trust.isEmpty() ? options : options.withTrust(readable(trust));
@@ -73,35 +73,37 @@ public record Identity(String user, String passwordFile, String certificate, Str
         return user.isEmpty() ? certified : certified.withCredentials(credentials());
     }
 
-    /** The client reads a certificate when it connects, and would try again until its deadline. */
+    /**
+     * Fails fast if a certificate is unreadable. The client reads it only on connect and would retry until its
+     * deadline.
+     */
     private static Path readable(String file) {
         return read(file, bytes -> Path.of(file));
     }
 
     public Credentials credentials() {
-        return Credentials.password(user, password(passwordFile, "Password of " + user + ": "));
+        return Credentials.password(user, password(passwordFile, "Password for " + user + ": "));
     }
 
-    /** Reads a password from a file, or asks for it on the terminal. */
-    @SuppressWarnings("SystemConsoleNull") // From JDK 22 on it reads standard input in that case, which does as well.
+    /** Reads a password from a file, or prompts on the terminal if {@code file} is empty. */
+    @SuppressWarnings("SystemConsoleNull") // JDK 22+ falls back to standard input, which is acceptable.
     public static String password(String file, String prompt) {
         if (!file.isEmpty()) {
             try {
                 return Files.readAllLines(Path.of(file)).stream().findFirst().orElse("");
             } catch (IOException e) {
-                throw CommandException.failed("the password file " + file + " cannot be read: " + FileProblem.of(e));
+                throw CommandException.failed("cannot read password file " + file + ": " + FileProblem.of(e));
             }
         }
         java.io.Console terminal = System.console();
         char[] typed = terminal == null ? null : terminal.readPassword("%s", prompt);
         if (typed == null) {
-            throw CommandException.badUsage(
-                    "there is no terminal to ask for the password: name a file with --password-file");
+            throw CommandException.badUsage("cannot prompt for a password without a terminal; use --password-file");
         }
         return new String(typed);
     }
 
-    /** For connections by HTTPS. */
+    /** Creates an SSL context for HTTPS connections. */
     public SSLContext tls() {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
@@ -121,7 +123,7 @@ public record Identity(String user, String passwordFile, String certificate, Str
             context.init(own, trusted, null);
             return context;
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java has no TLS", e);
+            throw new IllegalStateException("cannot initialize TLS in this JVM", e);
         }
     }
 
@@ -133,7 +135,7 @@ public record Identity(String user, String passwordFile, String certificate, Str
         try {
             return reader.read(Files.readAllBytes(Path.of(file)));
         } catch (IOException e) {
-            throw CommandException.failed("the certificate " + file + " cannot be used: " + FileProblem.of(e));
+            throw CommandException.failed("cannot load certificate " + file + ": " + FileProblem.of(e));
         }
     }
 }

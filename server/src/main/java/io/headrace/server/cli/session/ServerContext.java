@@ -12,13 +12,12 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Which server the commands talk to.
+ * The addresses and credentials for connecting to a server.
  *
- * @param name as it was saved; the empty text for one that was not
- * @param controllers {@code HOST:PORT} of one or more controllers, with commas between; {@code tls://} in front where they
- *     encrypt
- * @param http {@code HOST:PORT} of the HTTP port; the empty text for the usual port of the first controller's host
- * @param identity as whom
+ * @param name the context name, or empty if the context is not saved
+ * @param controllers comma-separated {@code HOST:PORT} controller addresses, prefixed with {@code tls://} for TLS
+ * @param http the HTTP address as {@code HOST:PORT}, or empty for the default port on the first controller's host
+ * @param identity the credentials and trust settings
  */
 public record ServerContext(String name, String controllers, String http, Identity identity) {
     private static final String TLS = "tls://";
@@ -26,13 +25,13 @@ public record ServerContext(String name, String controllers, String http, Identi
     private static final int HTTP_PORT = 10_081;
     private static final int PROBE_MILLIS = 2_000;
 
-    /** A server on this machine with the usual ports. */
+    /** A local server on the default ports. */
     public static final ServerContext HERE = new ServerContext("", DEFAULT_CONTROLLER, "", Identity.NONE);
 
     /**
-     * Checks the addresses.
+     * Validates the addresses.
      *
-     * @throws CommandException if an address is not valid
+     * @throws CommandException if an address is invalid
      */
     public ServerContext {
         var unused = uris(controllers);
@@ -61,9 +60,9 @@ public record ServerContext(String name, String controllers, String http, Identi
     }
 
     /**
-     * Tries to connect, so that a wrong address is reported at once and not after all retries of a call.
+     * Probes the controllers so that a wrong address fails immediately instead of after all retries.
      *
-     * @throws CommandException if none of the controllers takes a connection
+     * @throws CommandException if no controller accepts a connection
      */
     void checkReachable() {
         List<String> problems = new ArrayList<>();
@@ -75,10 +74,10 @@ public record ServerContext(String name, String controllers, String http, Identi
                 problems.add(Reach.reason(e, PROBE_MILLIS));
             }
         }
-        throw CommandException.failed("no server answers at " + controllers
-                + (name.isEmpty() ? "" : ", which the context " + name + " names") + " ("
-                + String.join("; ", problems) + "); start one with: headrace standalone;"
-                + " or say where one is with --controller HOST:PORT or headrace context use NAME");
+        throw CommandException.failed("cannot connect to " + controllers
+                + (name.isEmpty() ? "" : " from context " + name) + " (" + String.join("; ", problems)
+                + "); start a server with headrace standalone, or select one with --controller HOST:PORT or"
+                + " headrace context use NAME");
     }
 
     private static List<URI> uris(String controllers) {
@@ -98,6 +97,6 @@ public record ServerContext(String name, String controllers, String http, Identi
             // Reported below, with an example.
         }
         throw CommandException.badUsage(
-                "\"" + address + "\" is no address of a server: use HOST:PORT, such as " + DEFAULT_CONTROLLER);
+                "invalid server address \"" + address + "\"; expected HOST:PORT, such as " + DEFAULT_CONTROLLER);
     }
 }

@@ -11,10 +11,10 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of the commands that talk to a server. */
+/** Options for commands that connect to a server. */
 public final class ServerOptions extends CommonOptions {
 
-    /** What a command does while it is connected. */
+    /** An action that runs in an open session. */
     public interface Work {
         void run(Session session) throws InterruptedException;
     }
@@ -22,22 +22,22 @@ public final class ServerOptions extends CommonOptions {
     @Option(
             names = "--controller",
             paramLabel = "HOST:PORT,...",
-            description = "Controllers of the server (also: " + Variables.CONTROLLER + "). Default: 127.0.0.1:9090.")
+            description = "Controller addresses (env: " + Variables.CONTROLLER + "). Default: 127.0.0.1:9090.")
     @Nullable
     String controller;
 
     @Option(
             names = "--http",
             paramLabel = "HOST:PORT",
-            description = "Its HTTP port (also: " + Variables.HTTP
-                    + ", if no option names a server). Default: port 10081 of that host.")
+            description = "HTTP address (env: " + Variables.HTTP
+                    + ", ignored with --controller or --context). Default: port 10081 on the controller host.")
     @Nullable
     String http;
 
     @Option(
             names = "--context",
             paramLabel = "NAME",
-            description = "The server of that name (also: " + Variables.CONTEXT + "); see headrace context.")
+            description = "Context to use (env: " + Variables.CONTEXT + "). See headrace context.")
     @Nullable
     String context;
 
@@ -45,22 +45,22 @@ public final class ServerOptions extends CommonOptions {
             names = "--user",
             defaultValue = "",
             paramLabel = "NAME",
-            description = "Who you are, if the server asks (also: " + Variables.USER + ").")
+            description = "Username for authentication (env: " + Variables.USER + ").")
     String user = "";
 
     @Option(
             names = "--password-file",
             defaultValue = "",
             paramLabel = "FILE",
-            description = "Has the password in its first line (also: " + Variables.PASSWORD_FILE
-                    + "). Default: you are asked for it.")
+            description =
+                    "File whose first line is the password (env: " + Variables.PASSWORD_FILE + "). Default: prompt.")
     String passwordFile = "";
 
     @Option(
             names = "--certificate",
             defaultValue = "",
             paramLabel = "FILE",
-            description = "Your certificate with its private key, in PEM, in place of a password (also: "
+            description = "PEM file with a client certificate and private key, used instead of a password (env: "
                     + Variables.CERTIFICATE + ").")
     String certificate = "";
 
@@ -68,22 +68,19 @@ public final class ServerOptions extends CommonOptions {
             names = "--trust",
             defaultValue = "",
             paramLabel = "FILE",
-            description = "Certificate of a tls:// server or of its authority, in PEM (also: " + Variables.TRUST
-                    + "). Default: those that Java trusts.")
+            description = "PEM file with the certificate of a tls:// server or its CA (env: " + Variables.TRUST
+                    + "). Default: the JVM's trust store.")
     String trust = "";
 
-    @Option(
-            names = "--timeout",
-            paramLabel = "TIME",
-            description = "How long the server may take to answer. Default: 30s.")
+    @Option(names = "--timeout", paramLabel = "TIME", description = "Request timeout. Default: 30s.")
     Duration timeout = Duration.ofSeconds(30);
 
-    /** Connects, works, and closes the connection. */
+    /** Connects, runs the action, and closes the connection. */
     public void run(Work work) throws InterruptedException {
         run(null, work);
     }
 
-    /** As {@link #run(Work)}. If the subject does not exist, the error names one that does and is spelled alike. */
+    /** Same as {@link #run(Work)}, but suggests a similar name if the subject does not exist. */
     public void run(@Nullable Subject subject, Work work) throws InterruptedException {
         Console console = console();
         ServerContext server = server();
@@ -101,7 +98,7 @@ public final class ServerOptions extends CommonOptions {
         }
     }
 
-    /** For questions that only the HTTP port answers. */
+    /** Returns a client for operations that are available only over HTTP. */
     public HttpQueries http() {
         ServerContext server = server();
         return new HttpQueries(server.httpUri(), server.identity(), timeout);

@@ -6,7 +6,7 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.server.cli.text.Console;
 import io.headrace.server.cli.text.Printer;
 
-/** What a command works with while it is connected. */
+/** The client, console and printer available to a connected command. */
 public record Session(HeadraceClient client, Console console, Printer printer) {
 
     public Administration administration() {

@@ -8,12 +8,12 @@ import io.reactivex.rxjava3.core.Flowable;
 import java.util.function.Function;
 
 /**
- * The object that a command is about. If it does not exist, the error suggests others of its kind.
+ * The resource that a command operates on. Used to suggest alternatives if the resource does not exist.
  *
- * @param scope the scope that it is in; if it is a scope, its own name
- * @param name as the user wrote it
- * @param others lists the existing names of its kind, in the same form
- * @param listing the command that lists them
+ * @param scope the enclosing scope, or the name itself if the resource is a scope
+ * @param name the name as entered by the user
+ * @param others lists existing resources of the same type, in the same format as {@code name}
+ * @param listing the command that lists those resources
  */
 public record Subject(String scope, String name, Function<HeadraceClient, Flowable<String>> others, String listing) {
 

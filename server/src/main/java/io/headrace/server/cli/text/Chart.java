@@ -4,7 +4,7 @@ package io.headrace.server.cli.text;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Draws numbers with characters. */
+/** Renders charts with Unicode block characters. */
 public final class Chart {
     private static final String[] EIGHTHS = {" ", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"};
     private static final int HEIGHT = 5;
@@ -13,7 +13,9 @@ public final class Chart {
 
     private Chart() {}
 
-    /** Columns from 0 to the largest value, one for each; where there are too many, neighbours share one. */
+    /**
+     * Renders a column chart scaled from 0 to the maximum value. Averages adjacent values if there are too many to fit.
+     */
     public static List<String> columns(List<Double> values) {
         List<Double> shown = fewer(values);
         double most = shown.stream().mapToDouble(Double::doubleValue).max().orElse(0);
@@ -47,13 +49,13 @@ public final class Chart {
         return fewer;
     }
 
-    /** A bar as long as the value is compared to the largest one. */
+    /** Renders a horizontal bar whose length is proportional to the value's share of the maximum. */
     public static String bar(double value, double most) {
         int eighths = most == 0 ? 0 : (int) Math.round(value / most * BAR * 8);
         return EIGHTHS[8].repeat(eighths / 8) + (eighths % 8 == 0 ? "" : left(eighths % 8));
     }
 
-    /** The left part of a block. */
+    /** Returns a block character filled from the left by the given number of eighths. */
     private static String left(int eighths) {
         return String.valueOf((char) ('█' + 8 - eighths));
     }

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli.text;
 
-/** The reader of standard output has closed it, as {@code head} does: the command ends silently. */
+/** Thrown when the consumer of standard output, such as {@code head}, closes the pipe. The command exits silently. */
 public final class ClosedOutputException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

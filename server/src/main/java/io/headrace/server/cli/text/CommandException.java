@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli.text;
 
-/** Ends a command with a message for its user, which says what to do about it, and an exit code. */
+/** Terminates a command with an exit code and an actionable message for the user. */
 public final class CommandException extends RuntimeException {
     private static final long serialVersionUID = 1L;
     private static final int FAILED = 1;
@@ -14,12 +14,12 @@ public final class CommandException extends RuntimeException {
         this.exitCode = exitCode;
     }
 
-    /** The arguments are valid, but the command failed. */
+    /** Creates an exception for a command that failed despite valid arguments (exit code 1). */
     public static CommandException failed(String message) {
         return new CommandException(FAILED, message);
     }
 
-    /** The arguments are not valid. */
+    /** Creates an exception for invalid arguments (exit code 2). */
     public static CommandException badUsage(String message) {
         return new CommandException(BAD_USAGE, message);
     }

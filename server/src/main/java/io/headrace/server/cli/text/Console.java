@@ -11,41 +11,41 @@ import java.util.Map;
 /**
  * The standard streams and environment variables of a command.
  *
- * @param out what was asked for, and nothing else
- * @param err errors and progress
- * @param environment its variables
+ * @param out receives only the command's result
+ * @param err receives errors and progress
+ * @param environment the environment variables
  */
 public record Console(InputStream in, PrintStream out, PrintStream err, Map<String, String> environment) {
     private static final int FILE_TYPE = 0xf000;
     private static final int PIPE = 0x1000;
     private static final int SOCKET = 0xc000;
 
-    /** Prints a note to standard error, apart from the answer. */
+    /** Prints a message to standard error, keeping it separate from the result. */
     public void note(String line) {
         err.println(line);
     }
 
     /**
-     * To be called when something has been printed.
+     * Checks standard output for write errors. Call after printing.
      *
-     * @throws ClosedOutputException if nobody reads the answer any more
-     * @throws CommandException if the answer cannot be written to its file
+     * @throws ClosedOutputException if the consumer has closed the pipe
+     * @throws CommandException if the output file cannot be written
      */
     public void checkOpen() {
         if (out.checkError()) {
             throw leadsToProgram()
                     ? new ClosedOutputException()
-                    : CommandException.failed("the answer could not be written: is the disk full?");
+                    : CommandException.failed("cannot write to standard output; check whether the disk is full");
         }
     }
 
-    /** Whether standard output is a pipe or a socket, whose other end may have seen enough. */
+    /** Returns whether standard output is a pipe or socket, which the consumer may close early. */
     private static boolean leadsToProgram() {
         try {
             int type = (int) Files.getAttribute(Path.of("/dev/stdout"), "unix:mode") & FILE_TYPE;
             return type == PIPE || type == SOCKET;
         } catch (IOException | UnsupportedOperationException e) {
-            return true; // not known: assume a program
+            return true; // Unknown file type, so assume a pipe.
         }
     }
 }

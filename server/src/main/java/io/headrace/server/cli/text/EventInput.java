@@ -21,11 +21,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the events that a command writes from files or from standard input, on demand: no more than one is in memory here.
- * Each line is an event or, if that is asked for, each file.
+ * Reads events on demand from files or standard input, holding at most one in memory. Each line is an event or, in
+ * whole-file mode, each file.
  */
 public final class EventInput {
-    /** Largest event: the largest that a transaction takes, and that can be sent together with others. */
+    /** Maximum event size. Larger events cannot be batched or written in a transaction. */
     public static final int MAX_BYTES = 8 << 20;
 
     private static final Path STANDARD_INPUT = Path.of("-");
@@ -38,25 +38,25 @@ public final class EventInput {
     private final Function<byte[], Keyed> keys;
     private final AtomicLong read = new AtomicLong();
 
-    /** Name of what is being read. */
+    /** Name of the current input. */
     private String source = "";
 
     private InputStream input = InputStream.nullInputStream();
 
-    /** The rest of {@code input}; null if files are read as a whole. */
+    /** Remaining lines of {@code input}, or null in whole-file mode. */
     private @Nullable EventLines lines;
 
     /**
-     * Checks all files, so that a wrong name is found before anything is written.
+     * Validates all files up front, so that a wrong name is detected before any event is written.
      *
-     * @param files in their order; {@code -} is standard input, as are no files
-     * @throws CommandException if one of them cannot be read, or the options for keys contradict each other
+     * @param files the files to read in order; {@code -} or an empty list selects standard input
+     * @throws CommandException if a file is unreadable or the routing key options conflict
      */
     public EventInput(List<Path> files, InputStream standardInput, RoutingKeys keys, boolean wholeFiles) {
         this.files = new ArrayDeque<>(files.isEmpty() ? List.of(STANDARD_INPUT) : files);
         this.standardInput = standardInput;
         this.wholeFiles = wholeFiles;
-        // They have no keys, and are no reason to stop.
+        // Blank lines have no key and should not fail the command.
         this.skipsBlankLines = keys.areGiven();
         this.keys = keys.extractor();
         files.stream().filter(file -> !file.equals(STANDARD_INPUT)).forEach(this::check);
@@ -64,7 +64,7 @@ public final class EventInput {
 
     private void check(Path file) {
         if (Files.isDirectory(file)) {
-            throw CommandException.failed(file + " is a directory: name its files, as in " + file + "/*");
+            throw CommandException.failed(file + " is a directory; specify files instead, such as " + file + "/*");
         }
         try {
             file.getFileSystem().provider().checkAccess(file, AccessMode.READ);
@@ -77,19 +77,19 @@ public final class EventInput {
     }
 
     private static CommandException unreadable(Object file, IOException cause) {
-        return CommandException.failed(file + " cannot be read: " + FileProblem.of(cause));
+        return CommandException.failed("cannot read " + file + ": " + FileProblem.of(cause));
     }
 
     private static CommandException tooLarge(Object file) {
-        return CommandException.failed(file + " is too large: an event can have at most " + MAX_BYTES + " bytes here");
+        return CommandException.failed(file + " is too large; the maximum event size is " + MAX_BYTES + " bytes");
     }
 
-    /** Number of events that have been read. */
+    /** Returns the number of events read so far. */
     public long count() {
         return read.get();
     }
 
-    /** The events, once. Reading blocks a thread of its own. */
+    /** Returns the events. May be subscribed to only once. Blocking reads run on an I/O thread. */
     public Flowable<Keyed> flow() {
         return Flowable.<Keyed>generate(this::next).subscribeOn(Schedulers.io());
     }
@@ -120,7 +120,7 @@ public final class EventInput {
         }
     }
 
-    /** Null if there is none. */
+    /** Returns the contents of the next file, or null if no files remain. */
     private byte @Nullable [] nextFile() throws IOException {
         if (!open()) {
             return null;
@@ -132,7 +132,7 @@ public final class EventInput {
         return event;
     }
 
-    /** Null at the end of the last file. */
+    /** Returns the next line, or null at the end of the last file. */
     private byte @Nullable [] nextLine() throws IOException {
         while (true) {
             EventLines from = lines;
@@ -147,7 +147,7 @@ public final class EventInput {
         }
     }
 
-    /** Opens the next file in place of the last one. False if there is none. */
+    /** Closes the current file and opens the next. Returns false if no files remain. */
     private boolean open() throws IOException {
         input.close();
         Path file = files.poll();

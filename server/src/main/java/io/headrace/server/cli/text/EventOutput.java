@@ -11,14 +11,17 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HexFormat;
 
-/** Prints events, one on each line. Buffers what is printed until {@link #flush}, or until 32 KiB. */
+/** Prints one event per line. Output is buffered until {@link #flush} is called or 32 KiB have accumulated. */
 public final class EventOutput {
 
-    /** How an event is printed. */
+    /** The output format of an event. */
     public enum Format {
-        /** The bytes as they are. */
+        /** The raw bytes. */
         TEXT,
-        /** An object: {@code text}, or {@code base64} if it is no UTF-8; where it is stored, where to go on behind it. */
+        /**
+         * A JSON object with the payload ({@code text}, or {@code base64} if not valid UTF-8), the event pointer and
+         * the resume position.
+         */
         JSON,
         HEX,
         BASE64
@@ -51,9 +54,9 @@ public final class EventOutput {
     }
 
     /**
-     * Writes what is held back.
+     * Writes the buffered output.
      *
-     * @throws ClosedOutputException if nobody reads it any more
+     * @throws ClosedOutputException if the consumer has closed the pipe
      */
     public void flush() {
         console.out().write(held.toByteArray(), 0, held.size());
@@ -67,7 +70,7 @@ public final class EventOutput {
                 .put("position", Places.of(event.position()));
     }
 
-    /** Adds bytes under this name if they are UTF-8, and as {@code base64} if not. */
+    /** Adds the bytes as text under {@code name} if they are valid UTF-8, otherwise under {@code base64}. */
     public static JsonObject put(JsonObject json, String name, byte[] bytes) {
         try {
             String text = StandardCharsets.UTF_8

@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli.text;
 
-/** How answers are printed. */
+/** The output format of a command. */
 public enum Output {
-    /** For people: columns, with units. */
+    /** Human-readable columns with units. */
     TABLE,
-    /** For programs: one JSON object on each line, as {@code jq} takes them; numbers are in bytes and seconds. */
+    /** One JSON object per line, suitable for {@code jq}. Sizes are in bytes and durations in seconds. */
     JSON
 }

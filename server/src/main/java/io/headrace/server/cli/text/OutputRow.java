@@ -8,15 +8,16 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One record of an answer: named values in their order, each in a form for programs and one for people. */
+/** One output record: an ordered set of named values, each with a JSON form and a human-readable form. */
 public final class OutputRow {
 
     /**
-     * A value.
+     * A single value.
      *
-     * @param json for programs; null if it is not known. Bytes are text or, under the name {@code base64}, what is no UTF-8
-     * @param text for people; null if it is nothing for them
-     * @param rows a table of its own in place of the text; null if it is none
+     * @param json the JSON value, or null if unknown; bytes are written as text, or under {@code base64} if not valid
+     *     UTF-8
+     * @param text the human-readable value, or null to omit it
+     * @param rows a nested table shown instead of the text, or null
      */
     record Cell(
             @Nullable Object json,
@@ -25,30 +26,30 @@ public final class OutputRow {
 
     private final Map<String, Cell> cells = new LinkedHashMap<>();
 
-    /** Adds a value that both see alike; people see {@code -} for null. */
+    /** Adds a value that is the same in both formats. Tables show null as {@code -}. */
     public OutputRow with(String name, @Nullable Object value) {
         return with(name, value, value == null ? "-" : value.toString());
     }
 
-    /** Adds a value that people see as {@code text}. */
+    /** Adds a value that tables show as {@code text}. */
     public OutputRow with(String name, @Nullable Object value, String text) {
         cells.put(name, new Cell(value, text, null));
         return this;
     }
 
-    /** Adds a value that only programs see, because other values tell people the same. */
+    /** Adds a value to the JSON output only, for information that would be redundant in a table. */
     public OutputRow forPrograms(String name, @Nullable Object value) {
         cells.put(name, new Cell(value, null, null));
         return this;
     }
 
-    /** Adds rows of their own. */
+    /** Adds a nested table. */
     public OutputRow with(String name, List<OutputRow> rows) {
         cells.put(name, new Cell(rows, null, rows));
         return this;
     }
 
-    /** Adds a number of bytes; null if it is not known. */
+    /** Adds a size in bytes, which may be null if unknown. */
     public OutputRow withBytes(String name, @Nullable Long bytes) {
         return with(name, bytes, bytes == null ? "-" : Units.bytes(bytes));
     }

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Prints answers in the form that was asked for. */
+/** Prints command results in the selected output format. */
 public final class Printer {
     /**
-     * Rows that are printed at a time, with columns as wide as these need. So a long listing begins before all of it is
-     * there.
+     * Number of rows printed at a time. Column widths are computed per page, so output starts before a long listing is
+     * complete.
      */
     private static final int PAGE = 500;
 
@@ -29,7 +29,7 @@ public final class Printer {
         return output;
     }
 
-    /** A listing, of whatever length; says on standard error if there is nothing in it. */
+    /** Prints a listing of any length. For an empty table, prints {@code nothing} to standard error. */
     public void list(Iterable<OutputRow> rows, String nothing) {
         Iterator<OutputRow> left = rows.iterator();
         if (!left.hasNext() && output == Output.TABLE) {
@@ -50,7 +50,7 @@ public final class Printer {
         }
     }
 
-    /** One thing, with all that is known of it. */
+    /** Prints all fields of a single record. */
     public void show(OutputRow row) {
         if (output == Output.JSON) {
             print(row.toJson().encode());
@@ -75,12 +75,12 @@ public final class Printer {
         });
     }
 
-    /** Something has been done: a sentence for people, its facts for programs. */
+    /** Prints the result of an action: the message in table format, or the row in JSON format. */
     public void done(OutputRow facts, String sentence) {
         print(output == Output.JSON ? facts.toJson().encode() : sentence);
     }
 
-    /** The same with an answer that need not be text. */
+    /** Prints a binary result: the raw bytes in table format, or the row in JSON format. */
     public void done(OutputRow facts, byte[] answer) {
         if (output == Output.JSON) {
             print(facts.toJson().encode());
@@ -137,7 +137,7 @@ public final class Printer {
         return right ? spaces + text : text + spaces;
     }
 
-    /** {@code fromOffset} as words. */
+    /** Converts a camel-case name such as {@code fromOffset} to lower-case words. */
     private static String words(String name) {
         return name.replaceAll("([A-Z])", " $1").toLowerCase(Locale.ROOT);
     }

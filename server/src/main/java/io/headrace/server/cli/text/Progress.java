@@ -3,7 +3,7 @@ package io.headrace.server.cli.text;
 
 import java.util.Locale;
 
-/** A line on the terminal that shows the progress of a command and is redrawn in place. */
+/** A single-line terminal progress indicator that is redrawn in place. */
 public final class Progress {
     private static final int WIDTH = 20;
     private static final String CLEAR = "\r\033[K";
@@ -13,10 +13,10 @@ public final class Progress {
     private final boolean shown;
 
     /**
-     * A line that has not been drawn yet.
+     * Creates the indicator without drawing it.
      *
-     * @param seconds how long it will take; 0 if that is not known
-     * @param shown false if nobody looks
+     * @param seconds the expected duration, or 0 if unknown
+     * @param shown false to suppress all output
      */
     public Progress(Console console, double seconds, boolean shown) {
         this.console = console;
@@ -42,7 +42,7 @@ public final class Progress {
                 Locale.ROOT, "%3.0f/%.0f s  %s  ", Math.min(elapsed, seconds), seconds, cells(elapsed / seconds));
     }
 
-    /** Shows how many bytes of an estimated total are done. */
+    /** Shows the number of bytes processed out of an estimated total. */
     public void showBytes(long done, long total, String activity) {
         if (shown) {
             long all = Math.max(done, total);

@@ -10,10 +10,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that say how to find the routing key of an event. */
+/** Options that define how the routing key is extracted from an event. */
 public final class RoutingKeys {
 
-    /** An event and its key; an empty key if it has none. */
+    /** An event and its routing key, which is empty if the event has none. */
     public static final class Keyed {
         private final String key;
         private final byte[] event;
@@ -35,22 +35,22 @@ public final class RoutingKeys {
     @Option(
             names = "--key-field",
             paramLabel = "FIELD",
-            description = "Events are JSON objects; the routing key is the string or number in this field. Without a"
-                    + " field a.b, it is the field b of the object a.")
+            description = "Parses events as JSON objects and uses the string or number in this field as the routing"
+                    + " key. If no field is named a.b, that name selects field b of the nested object a.")
     @Nullable
     String field;
 
     @Option(
             names = "--key",
             paramLabel = "REGEX",
-            description = "The routing key is what this matches, or its first group.")
+            description = "Uses the match of this regular expression, or its first group, as the routing key.")
     @Nullable
     Pattern pattern;
 
     @Option(
             names = "--key-separator",
             paramLabel = "TEXT",
-            description = "The routing key stands before this text, the event after it. \\t is a tab.")
+            description = "Splits each line at this separator into routing key and event. Use \\t for a tab.")
     @Nullable
     String separator;
 
@@ -59,17 +59,17 @@ public final class RoutingKeys {
     }
 
     /**
-     * The function that finds the key of an event. If there is none, it throws an {@link IllegalArgumentException} with a message
-     * that continues "line 5".
+     * Returns a function that extracts the routing key. If the key is missing, the function throws an
+     * {@link IllegalArgumentException} whose message is worded to follow a prefix such as "line 5".
      *
-     * @throws CommandException if the options contradict each other
+     * @throws CommandException if the options conflict
      */
     public Function<byte[], Keyed> extractor() {
         String path = field;
         Pattern regex = pattern;
         String text = separator;
         if ((path == null ? 0 : 1) + (regex == null ? 0 : 1) + (text == null ? 0 : 1) > 1) {
-            throw CommandException.badUsage("give one of --key-field, --key and --key-separator");
+            throw CommandException.badUsage("--key-field, --key and --key-separator are mutually exclusive");
         }
         if (path != null) {
             KeyField found = new KeyField(path);
@@ -105,7 +105,7 @@ public final class RoutingKeys {
                 return new Keyed(text(Arrays.copyOf(line, at)), Arrays.copyOfRange(line, end, line.length));
             }
         }
-        throw new IllegalArgumentException("has no \"" + text(separator) + "\" behind a key");
+        throw new IllegalArgumentException("has no \"" + text(separator) + "\" separator");
     }
 
     private static String text(byte[] line) {

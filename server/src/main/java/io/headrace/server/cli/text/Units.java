@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Times, sizes and numbers as people write and read them. */
+/** Parses and formats human-readable durations, sizes and numbers. */
 public final class Units {
     private static final Pattern NUMBER_AND_UNIT = Pattern.compile("(\\d{1,15})\\s*([A-Za-z]*)");
 
@@ -42,21 +42,25 @@ public final class Units {
     private Units() {}
 
     /**
-     * Reads a time such as 30s.
+     * Parses a duration such as 30s.
      *
-     * @throws IllegalArgumentException if it is not a whole number with ms, s, m, min, h, d or w
+     * @throws IllegalArgumentException if the text is not an integer followed by ms, s, m, min, h, d or w
      */
     public static Duration duration(String text) {
-        return Duration.ofMillis(read(text, MILLIS, "\"" + text + "\" is no time such as 500ms, 30s, 5min, 12h or 7d"));
+        return Duration.ofMillis(read(
+                text,
+                MILLIS,
+                "invalid duration \"" + text + "\"; expected a value such as 500ms, 30s, 5min, 12h or 7d"));
     }
 
     /**
-     * Reads a size such as 64MiB.
+     * Parses a size such as 64MiB.
      *
-     * @throws IllegalArgumentException if it is not a whole number, alone or with KB, MB, GB, TB, KiB, MiB, GiB, TiB
+     * @throws IllegalArgumentException if the text is not an integer optionally followed by KB, MB, GB, TB, KiB, MiB,
+     *     GiB or TiB
      */
     public static long bytes(String text) {
-        return read(text, BYTES, "\"" + text + "\" is no size such as 500KB, 64MiB or 10GB");
+        return read(text, BYTES, "invalid size \"" + text + "\"; expected a value such as 500KB, 64MiB or 10GB");
     }
 
     private static long read(String text, Map<String, Long> units, String complaint) {
@@ -72,7 +76,7 @@ public final class Units {
         }
     }
 
-    /** With the largest unit that gives a whole number. */
+    /** Formats a duration using the largest unit that divides it evenly. */
     public static String text(Duration time) {
         long millis = time.toMillis();
         for (String unit : new String[] {"d", "h", "min", "s"}) {
@@ -84,7 +88,7 @@ public final class Units {
         return millis + " ms";
     }
 
-    /** {@code 17.1 MB}; thousands, not powers of two. */
+    /** Formats a size in decimal units, such as {@code 17.1 MB}. */
     public static String bytes(long bytes) {
         return bytes((double) bytes);
     }
@@ -102,7 +106,7 @@ public final class Units {
         return String.format(Locale.ROOT, "%.1f %s", left, LARGER[unit]);
     }
 
-    /** {@code 12,345}. */
+    /** Formats a number with thousands separators, such as {@code 12,345}. */
     public static String count(long number) {
         return count((double) number);
     }
@@ -111,12 +115,12 @@ public final class Units {
         return String.format(Locale.ROOT, "%,.0f", number);
     }
 
-    /** {@code 1 event}, {@code 12,345 events}. */
+    /** Formats an event count, such as {@code 1 event} or {@code 12,345 events}. */
     public static String events(long number) {
         return count(number) + (number == 1 ? " event" : " events");
     }
 
-    /** Seconds, with as much detail as matters. */
+    /** Formats seconds, with one decimal place for values below 10. */
     public static String seconds(double seconds) {
         return String.format(Locale.ROOT, seconds < 10 ? "%.1f s" : "%,.0f s", seconds);
     }

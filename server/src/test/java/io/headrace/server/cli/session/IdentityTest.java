@@ -10,7 +10,7 @@ import java.net.URI;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What the command line, the environment and a context say about who asks, taken together. */
+/** Tests how credentials from the command line, the environment and a context are merged. */
 final class IdentityTest {
     private static final Identity ADMIN = new Identity("admin", "admin-password", "", "authority.pem");
     private static final Identity ROBOT = new Identity("", "", "robot.pem", "authority.pem");
@@ -43,7 +43,7 @@ final class IdentityTest {
         for (Identity identity : List.of(new Identity("", "", "none.pem", ""), new Identity("", "", "", "none.pem"))) {
             assertThatThrownBy(() -> identity.addTo(options))
                     .isInstanceOf(CommandException.class)
-                    .hasMessageStartingWith("the certificate none.pem cannot be used");
+                    .hasMessageStartingWith("cannot load certificate none.pem");
         }
     }
 }

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Who may publish for a producer, also when its connection has rested for so long that its writer is gone. The test is in
- * this module because it needs a whole server, and in this package because {@link Producers} is not public.
+ * Tests producer ownership, including after an idle writer has been closed. The test is in this module because it needs
+ * a full server, and in this package because {@link Producers} is not public.
  */
 @Timeout(300)
 final class ProducersTest {
@@ -96,7 +96,7 @@ final class ProducersTest {
         assertThat(publish(producers, new ArrayList<Producers.Name>()::add, 1)).isTrue();
         makeAnew();
         assertThat(publish(producers, new ArrayList<Producers.Name>()::add, 1))
-                .as("it is no duplicate")
+                .as("event is not a duplicate")
                 .isTrue();
     }
 
