@@ -17,7 +17,7 @@
   </licenses>
   <developers>
     <developer>
-      <name>The authors of Headrace</name>
+      <name>The Headrace authors</name>
     </developer>
   </developers>
 
@@ -43,13 +43,13 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <skipTests>false</skipTests>
-    <!-- Only the client is published, with what it needs. -->
+    <!-- Only the client and its dependencies are published. -->
     <maven.deploy.skip>true</maven.deploy.skip>
-    <!-- In which the tests of a module run at a time. -->
+    <!-- Number of concurrent test JVMs per module. -->
     <test.jvms>3</test.jvms>
-    <!-- Most end before what C2 compiles would pay, on cores that others wait for. -->
+    <!-- Most test JVMs are too short-lived to benefit from C2, which would compete for CPU. -->
     <test.compilers>-XX:TieredStopAtLevel=1</test.compilers>
-    <!-- Which tests run, by JUnit's tags: see the profile long. -->
+    <!-- Selects tests by JUnit tag; see the "long" profile. -->
     <test.tags>!long</test.tags>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-12-28T00:00:00Z</project.build.outputTimestamp>
@@ -75,7 +75,7 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <hadoop.version>3.5.0</hadoop.version>
     <aws-sdk.version>2.57.8</aws-sdk.version>
-    <!-- A server of S3 for tests; what follows is for it alone. -->
+    <!-- An S3 server for tests, followed by its dependencies. -->
     <s3proxy.version>4.0.0</s3proxy.version>
     <s3proxy.guava.version>33.6.0-jre</s3proxy.guava.version>
     <s3proxy.servlet.version>6.0.0</s3proxy.servlet.version>
@@ -98,7 +98,7 @@
 
   <dependencyManagement>
     <dependencies>
-      <!-- Netty before Vert.x: Vert.x would otherwise bring an older Netty with known security holes. -->
+      <!-- Import Netty before Vert.x, which would otherwise pull in an older Netty with known vulnerabilities. -->
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
@@ -198,7 +198,7 @@
         <artifactId>micrometer-registry-prometheus</artifactId>
         <version>${micrometer.version}</version>
       </dependency>
-      <!-- The version that BookKeeper brings, too. -->
+      <!-- Matches the version that BookKeeper depends on. -->
       <dependency>
         <groupId>org.rocksdb</groupId>
         <artifactId>rocksdbjni</artifactId>
@@ -214,7 +214,7 @@
         <artifactId>bookkeeper-server</artifactId>
         <version>${bookkeeper.version}</version>
         <exclusions>
-          <!-- One logging binding only: ours. -->
+          <!-- Avoid a second logging binding. -->
           <exclusion>
             <groupId>org.apache.logging.log4j</groupId>
             <artifactId>*</artifactId>
@@ -332,7 +332,7 @@
         <artifactId>s3proxy</artifactId>
         <version>${s3proxy.version}</version>
         <exclusions>
-          <!-- It brings the clients of every cloud. What it needs to serve files is named where it is used. -->
+          <!-- Exclude the cloud provider clients. Modules declare the file system backend's dependencies themselves. -->
           <exclusion>
             <groupId>*</groupId>
             <artifactId>*</artifactId>
@@ -355,7 +355,7 @@
         <version>${reactive-streams.version}</version>
       </dependency>
       <dependency>
-        <!-- The rules of reactive streams as tests; its runner is not used. -->
+        <!-- The Reactive Streams TCK, without its test runner. -->
         <groupId>org.reactivestreams</groupId>
         <artifactId>reactive-streams-tck</artifactId>
         <version>${reactive-streams.version}</version>
@@ -408,7 +408,7 @@
         <version>${hdrhistogram.version}</version>
       </dependency>
       <dependency>
-        <!-- For the data set of the demo, which this jar of tests carries; nothing else of it is used. -->
+        <!-- This test jar is used only for the demo data set. -->
         <groupId>org.apache.druid</groupId>
         <artifactId>druid-processing</artifactId>
         <version>${druid.version}</version>
@@ -460,14 +460,14 @@
   </dependencies>
 
   <profiles>
-    <!-- In place of the usual tests those that take long. -->
+    <!-- Runs the long tests instead of the default ones. -->
     <profile>
       <id>long</id>
       <properties>
         <test.tags>long</test.tags>
       </properties>
     </profile>
-    <!-- A test that is asked for by name runs, whatever its tags. -->
+    <!-- A test selected by name runs regardless of its tags. -->
     <profile>
       <id>named-test</id>
       <activation>
@@ -479,7 +479,7 @@
         <test.tags>any() | none()</test.tags>
       </properties>
     </profile>
-    <!-- What a release consists of: see docs/reference/releases.md. -->
+    <!-- Builds the release artifacts; see docs/reference/releases.md. -->
     <profile>
       <id>release</id>
       <modules>
@@ -498,7 +498,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- Signs what is published, with the key of whoever releases. -->
+    <!-- Signs published artifacts with the release manager's key. -->
     <profile>
       <id>signed</id>
       <build>
@@ -566,7 +566,7 @@
           <artifactId>maven-javadoc-plugin</artifactId>
           <version>3.11.2</version>
           <configuration>
-            <!-- Generated code is in there, too. -->
+            <!-- Generated code is included. -->
             <doclint>none</doclint>
             <quiet>true</quiet>
             <notimestamp>true</notimestamp>
@@ -602,7 +602,7 @@
           <configuration>
             <forkCount>${test.jvms}</forkCount>
             <groups>${test.tags}</groups>
-            <!-- By their names the longest come first this way, and none of them is left to run alone. -->
+            <!-- This order happens to start the slowest tests first, which keeps the forks balanced. -->
             <runOrder>reversealphabetical</runOrder>
           </configuration>
         </plugin>
@@ -680,7 +680,7 @@
           <showWarnings>true</showWarnings>
           <compilerArgs>
             <arg>-Xlint:all,-processing,-classfile</arg>
-            <!-- Else each place where strings are joined has the JVM make classes the first time, a tenth of a second at a start. -->
+            <!-- Otherwise each string concatenation site generates classes on first use, adding 100 ms to startup. -->
             <arg>-XDstringConcat=inline</arg>
             <arg>-Werror</arg>
             <arg>-XDcompilePolicy=simple</arg>
@@ -706,10 +706,10 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <!-- Many tests wait for something: meanwhile others run, in a JVM of their own. -->
+          <!-- Many tests spend time waiting, so run several JVMs in parallel. -->
           <forkCount>${test.jvms}</forkCount>
           <groups>${test.tags}</groups>
-          <!-- Each buffer is watched for a leak. The level paranoid also tells who used it, but needs half as much time again. -->
+          <!-- Track every buffer for leaks. The paranoid level also records accesses, but takes 50% longer. -->
           <argLine>-Xmx1g -XX:MaxDirectMemorySize=1g ${test.compilers} -Dio.netty.leakDetection.level=simple -Dio.netty.leakDetection.samplingInterval=1 -Dio.netty.allocator.type=pooled -Djava.net.preferIPv4Stack=true</argLine>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>

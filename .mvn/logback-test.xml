@@ -5,7 +5,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{0} %msg%n</pattern>
     </encoder>
   </appender>
-  <!-- Leak reports of Netty are errors; everything else is noise unless it warns. -->
+  <!-- Netty reports leaks at ERROR level; anything below WARN is noise. -->
   <root level="WARN">
     <appender-ref ref="STDERR"/>
   </root>

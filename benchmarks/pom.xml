@@ -9,9 +9,9 @@
   </parent>
   <artifactId>headrace-benchmarks</artifactId>
   <name>Headrace Benchmarks</name>
-  <description>Side-by-side runs of servers with one and the same published client. Started by benchmarks/run.</description>
+  <description>Compares servers using the same Pravega client. Run with benchmarks/run.</description>
 
-  <!-- The client's own versions, not the server's: nothing of the server is on this class path. -->
+  <!-- Use the Pravega client's dependency versions: the server is not on this class path. -->
   <dependencyManagement>
     <dependencies>
       <dependency>

@@ -1,12 +1,12 @@
 # At the top of the source tree: docker build -f docker/Dockerfile -t headrace .
 # In the unpacked archive without Java: docker build -f docker/Dockerfile --build-context distribution=. -t headrace .
-# For both processors: docker buildx build --platform linux/amd64,linux/arm64 -f docker/Dockerfile -t REGISTRY/headrace --push .
+# For both architectures: docker buildx build --platform linux/amd64,linux/arm64 -f docker/Dockerfile -t REGISTRY/headrace --push .
 # Every command works: docker run --rm headrace --help
 #
-# docker/test builds and runs it, but on bases that it makes from Debian: the published base images are untested.
-# The image for ARM has run in an emulator only.
+# docker/test builds and runs this image on base images built from Debian; the published base images are untested. The ARM image has only
+# been run in an emulator.
 
-# What it makes suits both processors, so it need not be emulated.
+# The build output is architecture-independent, so this stage needs no emulation.
 FROM --platform=$BUILDPLATFORM maven:3.9-eclipse-temurin-17 AS build
 WORKDIR /headrace
 COPY . .
@@ -20,22 +20,22 @@ COPY server/packaging/licenses /licenses
 
 FROM eclipse-temurin:17-jre-noble
 COPY --from=distribution / /opt/headrace
-# The prepared file only suits the JVM and the path that it was made with. That for short commands would be a tenth of the image.
+# A CDS archive is only valid for the JVM and path that created it. The CLI archive is removed: it would be 10% of the image.
 RUN ln -s /opt/headrace/headrace /usr/local/bin/headrace \
     && headrace prepare \
     && rm /opt/headrace/lib/headrace-commands.jsa \
     && useradd --uid 10001 --no-create-home --home-dir /var/lib/headrace headrace \
     && install -d -o headrace -g headrace /var/lib/headrace
 
-# A number, so that Kubernetes can tell that it is not root.
+# Numeric, so that Kubernetes can verify that the user is not root.
 USER 10001
-# Relative directories are in the volume, and so is ./data, the default.
+# Relative paths, including the default ./data, resolve inside the volume.
 WORKDIR /var/lib/headrace
 VOLUME /var/lib/headrace
 EXPOSE 9090 12345 10081
-# Whoever reaches the ports needs an account. HEADRACE_SECURITY=open does without; the health check wants to know it from there.
+# Require authentication. To disable it, set HEADRACE_SECURITY=open; the health check reads this variable too.
 ENV HEADRACE_SECURITY=on
-# For servers; a bookie or ZooKeeper needs another one. A start after a crash may take minutes.
+# For servers only; override it for a bookie or ZooKeeper. Crash recovery may take minutes.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=10m --start-interval=1s \
     CMD [ "$HEADRACE_SECURITY" = on ] && scheme=https || scheme=http; \
         curl -fsSk "$scheme://127.0.0.1:${HEADRACE_HTTP_PORT:-10081}/health/ready"

@@ -9,7 +9,7 @@
   </parent>
   <artifactId>headrace-docker</artifactId>
   <name>Headrace Containers</name>
-  <description>Tests of the chart for Kubernetes. What needs containers is in docker/test.</description>
+  <description>Helm chart tests. Tests that need containers are run by docker/test.</description>
 
   <dependencies>
     <dependency>

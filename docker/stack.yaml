@@ -6,17 +6,17 @@
 # docker run --rm --user "$(id -u)" -v "$PWD:/here" headrace cluster certificate --folder /here/security cluster HOST1 HOST2 HOST3
 # HOST1=a HOST2=b HOST3=c TIER2='s3://bucket/headrace?region=eu-west-1' docker stack deploy -c stack.yaml headrace
 #
-# security/ then has the certificate of the cluster, and admin-password and authority.pem for clients: tls://HOST1:9090 and so on.
-# Upgrade with: docker service update --image headrace:0.1.1 headrace_zookeeper-1, then -2 and -3, headrace_bookie, headrace_node,
-# each when the one before has ended. Pravega's client takes one name: unless that is a load balancer's, which the certificate must have,
-# it may wait for half a minute while that node is replaced. Other hosts of the swarm get a bookie and a node as well.
+# security/ then contains the cluster certificate, and admin-password and authority.pem for clients (tls://HOST1:9090 and so on). Upgrade
+# one service at a time: docker service update --image headrace:0.1.1 headrace_zookeeper-1, then -2 and -3, headrace_bookie, headrace_node.
+# The Pravega client accepts only one host name and may stall for 30 seconds while that node is replaced. To avoid this, use a load balancer
+# and include its name in the certificate. Additional swarm hosts also run a bookie and a node.
 #
-# docker/test runs this on three test hosts, updates it to another tag of the same image, and switches hosts off. Untested are S3 and two
-# versions in a swarm, other drivers of volumes, and processors other than x86-64.
+# docker/test runs this stack on three test hosts, updates it to another tag of the same image, and powers off hosts. Not tested: S3 and
+# mixed versions in a swarm, other volume drivers, and architectures other than x86-64.
 
 x-headrace: &headrace
   image: ${IMAGE:-headrace}
-  # The host's own network: clients must find each store at the address of its host.
+  # Host networking: clients must reach each segment store at its host's address.
   networks: [host]
   read_only: true
   cap_drop: [ALL]
@@ -29,18 +29,18 @@ x-settings: &settings
   # Native libraries cannot be loaded from a swarm's tmpfs.
   HEADRACE_JAVA_OPTS: -Djava.io.tmpdir=/var/lib/headrace ${HEADRACE_JAVA_OPTS:-}
 
-# "docker service update" returns when nothing has changed for as long as it monitors, so that must be longer than the delay.
+# "docker service update" returns once nothing has changed for the monitor period, which must therefore exceed the delay.
 x-one-by-one: &one-by-one {parallelism: 1, order: stop-first, delay: 5s, monitor: 10s}
 
 x-zookeeper: &zookeeper
   <<: *headrace
   volumes: ["data:/var/lib/headrace"]
   environment: *settings
-  # Its port is open before it has joined the others. If the next one were replaced then, there would be no majority.
+  # The port opens before the server joins the ensemble. Replacing the next server at that point would lose quorum.
   healthcheck:
     test: echo srvr | openssl s_client -quiet -cert /run/secrets/cluster.pem -connect $$(hostname):2181 2>&1 | grep Mode
     interval: 5s
-    # A swarm kills what it finds unhealthy, and a server that waits for a majority is best left alone: for a day.
+    # Swarm kills unhealthy containers, so allow a server to wait up to a day for quorum.
     retries: 17280
 
 services:
@@ -79,10 +79,10 @@ services:
       AWS_SECRET_ACCESS_KEY: ${AWS_SECRET_ACCESS_KEY:-}
     volumes:
       - data:/var/lib/headrace
-      # For TIER2=file:///shared/headrace: a folder that all hosts share, such as one of NFS.
+      # For TIER2=file:///shared/headrace: a directory shared by all hosts, such as an NFS mount.
       - ${SHARED:-data}:/shared
-    # An update goes on when it is ready. From then on it need only live: a swarm kills what it finds unhealthy, and a node that waits for
-    # ZooKeeper or recovers a partition is not ready.
+    # Check readiness until it first succeeds, to pace updates, and only liveness after that. Swarm kills unhealthy containers, and a node
+    # is not ready while it waits for ZooKeeper or recovers a partition.
     healthcheck:
       test: curl -fsSk https://127.0.0.1:10081/health/$$([ -e /dev/shm/was-ready ] && echo live || echo ready) && touch /dev/shm/was-ready
       interval: 5s

@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# BookKeeper: a bookie refuses its own directory if the path is spelled in another way.
+# BookKeeper: a bookie rejects its own directory if the path is spelled differently.
 #
-# One would guess: a bookie knows its data by the identity that it keeps in the directory, and in ZooKeeper. So it starts
-#   from /data/bookie as from /data/./bookie, through a link, or after the disk was mounted elsewhere.
-# What happens: the cookie holds the configured paths as text, and every character has to be the same. Otherwise the bookie
-#   does not start: InvalidCookieException.
-# Why it matters: tidying a configuration, a relative path, or a backup that is restored under another name looks like lost
-#   data. Keep the path the same, by a link if need be, or write the cookie anew.
+# Expected: a bookie identifies its data by the identity stored in the directory and in ZooKeeper, so /data/bookie,
+#   /data/./bookie, a symlink and a new mount point all work.
+# Actual: the cookie stores the configured paths as text. Any difference fails startup with InvalidCookieException.
+# Impact: a configuration cleanup, a relative path or a restore under another name looks like data loss. Keep the path, with a
+#   symlink if necessary, or rewrite the cookie.
 set -euo pipefail
 
 version=4.18.0

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# BookKeeper: the length of an entry is not the length of the entry.
+# BookKeeper: an entry's length is the cumulative ledger length.
 #
-# One would guess: LedgerEntry.getLength() is how many bytes the entry has, as its documentation says.
-# What happens: it is how many bytes the ledger had when the entry was added, this one included.
-# Why it matters: nothing shows it in a test with one entry. Code that sums the lengths, to read in portions of a MiB say,
-#   reads less and less the longer a ledger gets. The entry's own length is getEntryBuffer().readableBytes().
+# Expected: LedgerEntry.getLength() returns the entry size, as documented.
+# Actual: it returns the ledger size up to and including the entry.
+# Impact: single-entry tests pass, but code that sums lengths to size its reads gets ever smaller batches as the ledger grows. Use
+#   getEntryBuffer().readableBytes().
 set -euo pipefail
 
 version=4.18.0

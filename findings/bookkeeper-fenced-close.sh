@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# BookKeeper: a writer that was fenced closes its ledger without an error.
+# BookKeeper: a fenced writer closes its ledger without an error.
 #
-# One would guess: when another client has fenced and closed a ledger, its old writer learns of it from close() at the
-#   latest, as append() fails with LedgerFenced.
-# What happens: close() succeeds if the ledger was closed at the entry that the writer takes for the last one. That holds
-#   for a writer that was idle, and even for one whose append() has just been refused.
-# Why it matters: close() is the tempting place for "it was mine to the end", for example to write a commit record after it.
-#   It proves what the ledger holds, not who owned it. Only an append that succeeds, or a condition in ZooKeeper, does.
+# Expected: after another client fences and closes a ledger, close() fails, just as append() fails with LedgerFenced.
+# Actual: close() succeeds if the ledger was closed at the writer's last known entry, whether the writer was idle or its append()
+#   was just rejected.
+# Impact: close() confirms the contents but not ownership, so it cannot guard a commit record. Only a successful append or a
+#   conditional ZooKeeper operation proves ownership.
 set -euo pipefail
 
 version=4.18.0

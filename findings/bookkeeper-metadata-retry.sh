@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# BookKeeper: a ZooKeeper server that is away for a moment costs a request the whole timeout of a session.
+# BookKeeper: a brief ZooKeeper outage delays a request by a full session timeout.
 #
-# One would guess: a request to ZooKeeper that has lost its connection is repeated when the connection is back, or after the
-#   time in zkRetryBackoffStartMs.
-# What happens: the client sleeps for zkTimeout first, here 15 s, although it is connected again after a second or two. The
-#   settings for the back-off count for bookies only.
-# Why it matters: creating, opening and closing a ledger are such requests, and so is the change of its ensemble, during which
-#   nothing is acknowledged. So each restart of a ZooKeeper server can stop writers, and for longer the more patient the timeout is.
+# Expected: the request is retried on reconnection or after zkRetryBackoffStartMs.
+# Actual: the client sleeps for zkTimeout (15 s here), although it reconnects in a second or two. The backoff settings apply only
+#   to bookies.
+# Impact: this affects creating, opening and closing ledgers, and ensemble changes, which block acknowledgements. Any ZooKeeper
+#   restart can stall writers, and a longer timeout means a longer stall.
 set -euo pipefail
 
 version=4.18.0
@@ -54,7 +53,7 @@ public class Finding {
         zooKeeper.shutdown();
         long away = System.nanoTime();
         CompletableFuture<Void> first = lookUp(client);
-        TimeUnit.MILLISECONDS.sleep(2_500); // the client tries to connect once in two seconds at least
+        TimeUnit.MILLISECONDS.sleep(2_500); // the client attempts to reconnect at least every two seconds
         start(port);
         TimeUnit.MILLISECONDS.sleep(2_500);
         lookUp(client).get(60, TimeUnit.SECONDS);
@@ -67,7 +66,7 @@ public class Finding {
         System.exit(asFound ? 0 : 1);
     }
 
-    /** Completes when ZooKeeper has said that there is no such ledger. */
+    /** Completes when ZooKeeper reports that the ledger does not exist. */
     static CompletableFuture<Void> lookUp(BookKeeper client) {
         return client.getLedgerMetadata(1).handle((metadata, absent) -> null);
     }

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # BookKeeper: AutoRecovery ignores a changed lostBookieRecoveryDelay.
 #
-# One would guess: like other bookie settings, a new value takes effect when the process restarts.
-# What happens: the first auditor of a cluster stores its value in ZooKeeper, even the default of 0. Later auditors use the
+# Expected: like other bookie settings, a new value takes effect when the process restarts.
+# Actual: the first auditor of a cluster stores its value in ZooKeeper, even the default of 0. Later auditors use the
 #   stored value. Seen with 4.18.0: "configured 0 s, in effect 0 s", then "configured 600 s, in effect 0 s".
-# Why it matters: an operator who raises the delay before a rolling restart still gets every ledger re-replicated at once.
+# Impact: an operator who raises the delay before a rolling restart still gets every ledger re-replicated at once.
 #   The value must be changed in ZooKeeper, for example with BookKeeperAdmin.setLostBookieRecoveryDelay.
 set -euo pipefail
 

@@ -1,12 +1,10 @@
 #!/usr/bin/env bash
-# BookKeeper and ZooKeeper: of a list with commas, BookKeeper takes the first server and forgets the path.
+# BookKeeper: a comma-separated ZooKeeper list is cut to its first server and loses its path.
 #
-# One would guess: servers of ZooKeeper are listed with commas, as in its own connect strings. If BookKeeper wants semicolons
-#   in its metadataServiceUri, which its examples have, it refuses commas.
-# What happens: the configuration takes the comma for the end of the value. What is left is a valid URI of the first server
-#   alone, and the path behind the list is lost.
-# Why it matters: all works until the first server stops, and then the whole cluster does. And two clusters that were to have
-#   paths of their own meet in one.
+# Expected: metadataServiceUri accepts commas, like a ZooKeeper connect string, or rejects them if it requires the semicolons used
+#   in its examples.
+# Actual: the value is truncated at the first comma, leaving a valid URI with one server and no path.
+# Impact: the first server becomes a single point of failure, and clusters configured with separate paths share one.
 set -euo pipefail
 
 version=4.18.0

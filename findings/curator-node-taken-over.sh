@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Curator: two processes can both "have" the same ephemeral node, and the second writes over the data of the first.
+# Curator: two processes can both claim the same ephemeral node.
 #
-# One would guess: PersistentNode creates its node, and tells the second process that somebody else has it, as ZooKeeper does.
-# What happens: both are told that theirs exists. There is one node: it belongs to the session of the first, and has the data of the second.
-# Why it matters: two servers that are given the same name by mistake both register, and clients are sent to the wrong one. A claim needs
-#   ZooKeeper's own create, which fails.
+# Expected: PersistentNode reports a conflict to the second process, as ZooKeeper does.
+# Actual: both succeed. The node belongs to the first session but holds the second process's data.
+# Impact: two servers with the same name both register, and clients are routed to the wrong one. Use ZooKeeper's create for
+#   exclusive claims.
 set -euo pipefail
 
 version=5.9.0

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Flink: a committer that gives the reason why a transaction could not be committed loses its data, and the job succeeds.
+# Flink: a commit that fails with a known reason loses data while the job succeeds.
 #
-# One would guess: signalFailedWithKnownReason() fails the job with this reason, signalFailedWithUnknownReason() without one.
-# What happens: only the unknown reason fails the job. For the known one there is a line in the log, and the events are gone.
-# Why it matters: whoever reports the store's error as exactly as he can turns "exactly once" into "perhaps".
+# Expected: both signalFailedWithKnownReason() and signalFailedWithUnknownReason() fail the job.
+# Actual: only an unknown reason fails the job. A known reason is logged, and the events are lost.
+# Impact: a committer that reports errors precisely breaks exactly-once delivery.
 set -euo pipefail
 
 version=2.3.0
@@ -69,7 +69,7 @@ public class Finding {
 
     interface Signal extends BiConsumer<CommitRequest<String>, Throwable>, Serializable {}
 
-    /** Its store has no room, so nothing can be committed. */
+    /** Simulates a full store: nothing can be committed. */
     static class FullSink implements Sink<Long>, SupportsCommitter<String> {
         private final Signal signal;
 

@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
-# Flink: a committer that asks to be called later is called again at once, eleven times in all, and then the job fails.
+# Flink: commits are retried without delay, and the job fails after eleven attempts.
 #
-# One would guess: retryLater() is for a store that is away for a moment; Flink waits a little more each time.
-# What happens: all attempts are made within milliseconds, and the failure of the last one restarts the job.
-# Why it matters: a store that restarts, or hands its data to another node, fails the jobs that write to it exactly once. A committer
-#   has to wait by itself, for as long as an outage may last.
+# Expected: retryLater() backs off to tolerate brief outages.
+# Actual: all attempts run within milliseconds, and the last failure restarts the job.
+# Impact: a store restart or handover fails exactly-once jobs. The committer must wait out the outage itself.
 set -euo pipefail
 
 version=2.3.0
@@ -66,7 +65,7 @@ public class Finding {
         Runtime.getRuntime().halt(asFound ? 0 : 1);
     }
 
-    /** Its store is away, so nothing can be committed yet. */
+    /** Simulates an unavailable store: nothing can be committed yet. */
     static class AwaySink implements Sink<Long>, SupportsCommitter<String> {
         @Override
         public CommittingSinkWriter<Long, String> createWriter(WriterInitContext context) {

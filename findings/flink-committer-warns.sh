@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Flink: each sink with a committer makes Flink warn of a "name collision" of metrics, at every checkpoint.
+# Flink: every sink with a committer logs a metric "name collision" at each checkpoint.
 #
-# One would guess: the warning means that the connector or the job registers a metric twice, and it comes once, at the start.
-# What happens: a sink that touches no metric gets it, too. Flink registers its own gauge pendingCommittables again for each checkpoint.
-# Why it matters: with frequent checkpoints these lines fill the log of each TaskManager, and users look for the fault in the connector.
+# Expected: the warning appears once, at startup, if the connector or job registers a metric twice.
+# Actual: Flink re-registers its own pendingCommittables gauge for each checkpoint, even if the sink uses no metrics.
+# Impact: frequent checkpoints flood the TaskManager logs, and users suspect the connector.
 set -euo pipefail
 
 version=2.3.0

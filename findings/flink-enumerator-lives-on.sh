@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Flink: when a job goes back to a checkpoint because a task has failed, the enumerator of its source does not go back.
+# Flink: a task failure rolls back the readers but not the enumerator.
 #
-# One would guess: enumerator and readers are restored from the same checkpoint, so what one of them has noted fits what the others know.
-# What happens: the readers go back, the enumerator lives on with all that it has noted since. It is only given back the splits that it
-#   has handed out after the checkpoint. It is restored when the whole job is started again.
-# Why it matters: an enumerator that has noted "this split is finished, its successors are next" never hands out the successors of a split
-#   that is read again. Sources have lost data that way.
+# Expected: the enumerator and readers are restored from the same checkpoint, so their state is consistent.
+# Actual: the enumerator keeps its state and only gets back the splits assigned since the checkpoint. It is restored only on a
+#   full job restart.
+# Impact: an enumerator that has marked a split as finished never assigns its successors when the split is reread. Sources have
+#   lost data this way.
 set -euo pipefail
 
 version=2.3.0
@@ -47,7 +47,7 @@ public class Finding {
     static final AtomicInteger READERS_RESTORED = new AtomicInteger();
     static final AtomicInteger ENUMERATORS_RESTORED = new AtomicInteger();
 
-    /** The requests that the enumerator has noted, as it knows them when the reader is back; -1 until then. */
+    /** The enumerator's request count when the reader is restored; -1 until then. */
     static volatile int remembered = -1;
 
     static volatile boolean requested;
@@ -68,7 +68,7 @@ public class Finding {
 
     record Split(String splitId) implements SourceSplit {}
 
-    /** Its only task fails once, after a checkpoint, and ends the job when it has been restored. */
+    /** A single task that fails once after a checkpoint and ends the job once restored. */
     static class OneSplit implements Source<Long, Split, Integer> {
         @Override
         public Boundedness getBoundedness() {

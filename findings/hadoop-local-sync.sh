@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Hadoop: on file:// a sync succeeds and writes nothing.
+# Hadoop: on file://, a sync succeeds without writing anything.
 #
-# One would guess: hsync() is fsync on a local file, and stronger than on HDFS if anything.
-# What happens: Hadoop's local file system keeps what does not fill a unit of its checksums in memory. hsync() returns without
-#   an error, and the file on the disk is empty until more is written or the file is closed.
-# Why it matters: a write-ahead log tried out on file:// loses what it acknowledged when the process is killed. Ask
-#   hasCapability("hsync") first: it says no here. The raw file system below it does write.
+# Expected: hsync() on a local file is an fsync, at least as strong as on HDFS.
+# Actual: the local file system buffers partial checksum chunks. hsync() succeeds, but the file stays empty until more is written
+#   or it is closed.
+# Impact: a write-ahead log on file:// loses acknowledged data when the process is killed. Check hasCapability("hsync"), which
+#   returns false here. The underlying raw file system does write.
 set -euo pipefail
 
 version=3.5.0

@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
-# Hazelcast: IMap.clear() leaves entries that are locked, even by its caller.
+# Hazelcast: IMap.clear() skips locked entries, even if the caller holds the lock.
 #
-# One would guess: clear() waits for the locks of others, as remove() does, or fails; and whoever holds the lock himself
-#   has the entry removed.
-# What happens: it returns at once and has skipped every locked entry. (evictAll() does the same, and says so.)
-# Why it matters: "lock, clear, fill again" keeps old entries, and a map that was cleared need not be empty.
+# Expected: clear() waits for other locks, like remove(), or fails. Entries locked by the caller are removed.
+# Actual: it returns immediately and skips every locked entry. (evictAll() documents the same behavior.)
+# Impact: "lock, clear, refill" keeps stale entries, and a cleared map may not be empty.
 set -euo pipefail
 
 version=5.3.8

@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
-# Hazelcast: whatever changes an entry makes it live for ever, an entry processor too.
+# Hazelcast: updating an entry removes its TTL.
 #
-# One would guess: put(key, value, 1, HOURS) gives the entry an hour, and a change in place of the value, by replace() or
-#   by an entry processor, leaves that as it is, as INCR does in Redis.
-# What happens: each change sets the time to live back to the default of the map, which is none.
-# Why it matters: counters of a rate limit, sessions and leases that are updated in place never expire, and the map grows.
-#   An entry processor has to give the time again, by ExtendedMapEntry.setValue(value, ttl, unit).
+# Expected: replace() and entry processors preserve the TTL from put(key, value, 1, HOURS), like INCR in Redis.
+# Actual: each update resets the TTL to the map default, which is unlimited.
+# Impact: rate limit counters, sessions and leases updated in place never expire, and the map grows. Entry processors must call
+#   ExtendedMapEntry.setValue(value, ttl, unit).
 set -euo pipefail
 
 version=5.3.8

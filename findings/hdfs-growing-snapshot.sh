@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# HDFS: a file that is being written goes on growing in snapshots that were taken before.
+# HDFS: an open file keeps growing in earlier snapshots.
 #
-# One would guess: a snapshot shows what was there when it was taken. HDFS calls it a read-only point-in-time copy.
-# What happens: for a file that is open for writing, the snapshot has the last block and not its length. What is written
-#   afterwards appears in the snapshot, too, until the block is full.
-# Why it matters: a backup from a snapshot holds logs that are newer than the index beside them, and two reads of one
-#   snapshot differ. Close the files first, or set dfs.namenode.snapshot.capture.openfiles, which is off by default.
+# Expected: a snapshot is a read-only point-in-time copy, as documented.
+# Actual: the snapshot records an open file's last block but not its length. Later writes appear in the snapshot until the block
+#   is full.
+# Impact: a backup can contain logs newer than their index, and two reads of a snapshot differ. Close the files first, or enable
+#   dfs.namenode.snapshot.capture.openfiles (off by default).
 set -euo pipefail
 
 version=3.5.0

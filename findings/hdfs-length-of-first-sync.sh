@@ -1,12 +1,10 @@
 #!/usr/bin/env bash
-# HDFS: of a file that is being written, the name node tells the length of the first sync only.
+# HDFS: the NameNode reports an open file's length as of the first sync.
 #
-# One would guess: getFileStatus() counts what was synced, or, as is often read, nothing until the block is full.
-# What happens: it tells the length of the first hsync() of the block, and later ones do not change it. The data of all is
-#   there: a reader gets it.
-# Why it matters: a test that writes, syncs and asks once shows that lengths are right. Then whoever reads "up to the
-#   length" misses all that came later. Ask the open stream (HdfsDataInputStream.getVisibleLength()), or sync with
-#   SyncFlag.UPDATE_LENGTH.
+# Expected: getFileStatus() counts all synced bytes or, as often claimed, none until the block is full.
+# Actual: it returns the length at the block's first hsync(), although data from later syncs is readable.
+# Impact: a test with one sync passes, but readers that rely on the length miss later data. Use
+#   HdfsDataInputStream.getVisibleLength(), or sync with SyncFlag.UPDATE_LENGTH.
 set -euo pipefail
 
 version=3.5.0

@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# moto, an emulator of AWS: an update of a stack is complete, but resources that name the changed parameter in Fn::Sub keep its old value.
+# moto (AWS emulator): a stack update ignores parameters referenced through Fn::Sub.
 #
-# One would guess: as in CloudFormation, every resource that uses the parameter is updated.
-# What happens: only those that name it by Ref are. The stack says UPDATE_COMPLETE all the same:
+# Expected: as in CloudFormation, every resource that uses the parameter is updated.
+# Actual: only resources that use Ref are updated, yet the stack reports UPDATE_COMPLETE:
 #     UPDATE_COMPLETE
 #     ByRef: new
 #     BySub: old
-# Why it matters: user data names its parameters by Fn::Sub. A test that updates a stack to another release boots the old one, and passes.
+# Impact: user data uses Fn::Sub, so an upgrade test boots the old release and passes.
 #
-# This one needs micromamba in place of Java and Maven.
+# Requires micromamba instead of Java and Maven.
 set -euo pipefail
 
 version=5.1.22

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Netty: cancelling the future of a write takes its bytes out of the stream.
+# Netty: cancelling a write removes its bytes from the stream.
 #
-# One would guess: a write that a channel has accepted cannot be taken back; cancel() says false, or only stops the waiting.
-# What happens: until the flush, cancel() says true and the bytes are never sent, while those before and after them are.
-#   After the flush it says false.
-# Why it matters: a frame is often written in parts, header and body, and flushed once. Code that cancels what takes too
-#   long can remove one part, and the peer then reads the next frame as the rest of this one.
+# Expected: an accepted write cannot be withdrawn; cancel() returns false or only stops the wait.
+# Actual: before the flush, cancel() returns true and the bytes are dropped, while adjacent writes are sent. After the flush it
+#   returns false.
+# Impact: a frame's header and body are often written separately and flushed once. Cancelling on timeout can drop one part, so the
+#   peer reads the next frame as the remainder.
 set -euo pipefail
 
 version=4.2.18.Final
@@ -62,7 +62,7 @@ public class Finding {
         return Unpooled.copiedBuffer(text, StandardCharsets.US_ASCII);
     }
 
-    /** Collects what arrives until the peer closes the connection. */
+    /** Collects received data until the peer closes the connection. */
     static class UntilClosed extends SimpleChannelInboundHandler<ByteBuf> {
         final StringBuilder text = new StringBuilder();
         final CompletableFuture<String> whole;

@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# picocli and the JVM's class data sharing: an archive that the JVM writes as it ends has no class of picocli.
+# picocli: dynamic class data sharing archives omit its classes.
 #
-# One would guess: -XX:ArchiveClassesAtExit archives all classes that a program has loaded from its class path, so that the next
-#   start of a command line program need not parse and verify them.
-# What happens: picocli supports Java 5, and its class files have that version. Java 17 leaves such classes out of the archive, and
-#   says so only in a log that is off by default.
-# Why it matters: for a short command picocli is a good part of all that is loaded, and the archive seems to bring little. An archive
-#   made from a list of classes (-Xshare:dump -XX:SharedClassListFile) has them.
+# Expected: -XX:ArchiveClassesAtExit archives all classes loaded from the class path, so the next start skips parsing and
+#   verification.
+# Actual: picocli's class files target Java 5. Java 17 omits such classes and reports this only in a log that is off by default.
+# Impact: picocli accounts for much of a short command's class loading, so the archive helps little. A static archive
+#   (-Xshare:dump -XX:SharedClassListFile) includes it.
 set -euo pipefail
 
 version=4.7.7
@@ -44,7 +43,7 @@ javac -proc:none -d classes -cp lib/picocli-$version.jar Finding.java
 classes=finding.jar:lib/picocli-$version.jar
 archive=(-Xlog:cds=off -Xlog:cds+dynamic=off)
 
-shared() { # options ...: how many classes of picocli come from an archive, and how many from the jar
+shared() { # options ...: counts picocli classes loaded from the archive and from the jar
   java "$@" "${archive[@]}" -Xlog:class+load -cp "$classes" Finding >log
   echo "$(grep 'picocli\.' log | grep -c 'shared objects file' || true) archived, $(grep 'picocli\.' log | grep -c 'picocli-.*jar' || true) parsed"
 }

@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
-# Pravega's client: pravegas:// begins without TLS.
+# Pravega client: pravegas:// discovers controllers in plaintext.
 #
-# One would guess: pravegas:// is pravega:// with TLS, as https:// is http:// with it.
-# What happens: the client first asks for the list of controllers, in plain text, at the very port that it is given. A controller with TLS
-#   does not understand that and closes the connection, and the client tries again for minutes. Only tls:// works there, and knows no other
-#   controller.
-# Why it matters: in a cluster with TLS no client finds the controllers that are left when its own is away.
+# Expected: pravegas:// is pravega:// over TLS.
+# Actual: the client requests the controller list in plaintext on the given port. A TLS controller closes the connection, and the
+#   client retries for minutes. Only tls:// works, and it has no discovery.
+# Impact: clients of a TLS cluster cannot fail over to another controller.
 set -euo pipefail
 
 version=0.13.0
@@ -80,7 +79,7 @@ public class Finding {
         }
     }
 
-    /** A controller with TLS that can tell its address and create scopes, and nothing else. */
+    /** A stub TLS controller that supports only discovery and scope creation. */
     static Server start() throws Exception {
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(new FileInputStream("server.p12"), "changeit".toCharArray());

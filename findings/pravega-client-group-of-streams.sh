@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
-# Pravega's client: a reader group with two streams begins a merged segment before those that it follows are read.
+# Pravega client: a multi-stream reader group starts a merged segment too early.
 #
-# One would guess: a segment that was merged from two others is given to a reader when both are read, whatever else the group reads.
-# What happens: the group notes what it waits for by the segments' numbers, without their stream. When segment 1 of any stream is
-#   read to its end, nothing waits for segment 1 of any other stream any more.
-# Why it matters: newer events of a key then come before older ones, and no server can prevent it. Another client that shares such a group
-#   has to apply the record in the same way, or the members' states differ.
+# Expected: a merged segment is assigned only after both predecessors have been read.
+# Actual: the group tracks predecessors by segment number alone. Finishing segment 1 of one stream completes it for all streams.
+# Impact: events with the same key are reordered, and no server can prevent it. Other clients in the group must apply the record
+#   identically, or member states diverge.
 set -euo pipefail
 
 version=0.13.0
@@ -26,7 +25,7 @@ POM
 mvn -q dependency:copy-dependencies -DoutputDirectory=lib
 
 cat >Finding.java <<'JAVA'
-package io.pravega.client.stream.impl; // to make the changes that a reader makes, without a server
+package io.pravega.client.stream.impl; // to apply reader state updates without a server
 
 import io.pravega.client.segment.impl.Segment;
 import io.pravega.client.state.Revision;

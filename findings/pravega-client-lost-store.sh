@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Pravega's client: a writer whose store has died finds the next one after 50 seconds, although the controller knew it at once.
+# Pravega client: a writer takes 50 seconds to fail over from a dead segment store.
 #
-# One would guess: when a store cannot be reached, the writer asks the controller where the segment is now.
-# What happens: it keeps the address for 20 seconds, and comes back to it with each attempt, after waits of up to 20 seconds. The first
-#   attempt after that asks the controller in the background, and goes to the old address once more.
-# Why it matters: other stores take over within a second. Only the answer "wrong host" has the client ask at once. So a store that ends
-#   in an orderly way has to tell that to all its writers before it closes their connections, also to those that are not writing.
+# Expected: when a store is unreachable, the writer looks up the segment's new location.
+# Actual: it caches the address for 20 seconds and retries with a backoff of up to 20 seconds. The first attempt after expiry
+#   refreshes in the background and still uses the old address.
+# Impact: stores fail over within a second, but only a "wrong host" response triggers an immediate lookup. On graceful shutdown, a
+#   store must send it to all writers, including idle ones, before disconnecting.
 set -euo pipefail
 
 version=0.13.0
@@ -69,7 +69,7 @@ public class Finding {
         Runtime.getRuntime().halt(asFound ? 0 : 1);
     }
 
-    /** A controller that knows one segment. It names a store that is gone, but only to the first who asks. */
+    /** A stub controller with one segment. Only the first lookup returns a dead store. */
     static Server start(int next) throws Exception {
         ServerSocket gone = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         gone.close();

@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
-# Pravega's client: a controller that is away for two seconds costs its users eleven.
+# Pravega client: a two-second controller outage delays calls by eleven seconds.
 #
-# One would guess: calls are tried again every second or so, and succeed soon after the controller is back.
-# What happens: a call that is refused is tried again after 0.1 s, then after another 1 s, then after another 10 s: each
-#   wait is ten times the last. So the call arrives nine seconds after the controller does.
-# Why it matters: a restart that takes 1.2 s looks to every caller like one of 11 s. A server that wants to be back sooner
-#   has to accept connections before it can answer, so that calls wait instead of failing.
+# Expected: calls are retried about once per second and succeed soon after the controller returns.
+# Actual: the backoff grows tenfold (0.1 s, 1 s, 10 s), so the call arrives nine seconds after the controller returns.
+# Impact: a 1.2 s restart looks like an 11 s outage. To avoid this, a server must accept connections before it is ready, so calls
+#   wait instead of failing.
 set -euo pipefail
 
 version=0.13.0
@@ -67,7 +66,7 @@ public class Finding {
         return (System.nanoTime() - start) / 1e9;
     }
 
-    /** A controller that can create scopes, and nothing else. */
+    /** A stub controller that supports only scope creation. */
     static Server start(int port) throws Exception {
         return NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", port))
                 .addService(new ControllerServiceImplBase() {

@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
-# Pravega's client: with TLS it takes one address of a controller only, though a list is fine without.
+# Pravega client: a controller list does not work with TLS.
 #
-# One would guess: tls://a:9090,b:9090 works as tcp://a:9090,b:9090 does.
-# What happens: the whole list counts as the name that the certificate must have, so each connection is refused by the client, again and
-#   again, and calls hang for minutes.
-# Why it matters: whoever switches on TLS in a cluster loses all clients that know several controllers.
+# Expected: tls://a:9090,b:9090 works like tcp://a:9090,b:9090.
+# Actual: the whole list is verified as one hostname, so the client rejects every connection and calls hang for minutes.
+# Impact: enabling TLS breaks all clients configured with several controllers.
 set -euo pipefail
 
 version=0.13.0
@@ -73,7 +72,7 @@ public class Finding {
         }
     }
 
-    /** A controller with TLS that can create scopes, and nothing else. */
+    /** A stub TLS controller that supports only scope creation. */
     static Server start() throws Exception {
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(new FileInputStream("server.p12"), "changeit".toCharArray());

@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# RocksDB for Java: each process that is killed leaves 15 MB behind among the temporary files.
+# RocksDB for Java: each killed process leaks a 15 MB temporary file.
 #
-# One would guess: the native library is unpacked once and found again by the next process, or deleted as soon as it is loaded, as
-#   Linux allows.
-# What happens: each process unpacks it under a new name and deletes it when the JVM ends in an orderly way. One that is killed, or
-#   runs out of memory with -XX:+ExitOnOutOfMemoryError, does not get there.
-# Why it matters: a server that is restarted again and again fills /tmp, and then programs fail that have nothing to do with it.
-#   NativeLibraryLoader.loadLibrary(DIRECTORY) uses one name in a directory of your own, and java.library.path avoids unpacking.
+# Expected: the native library is extracted once and reused, or deleted right after loading, as Linux allows.
+# Actual: each process extracts it under a new name and deletes it only on a clean exit, not after a kill or
+#   -XX:+ExitOnOutOfMemoryError.
+# Impact: a crash loop fills /tmp and breaks unrelated programs. NativeLibraryLoader.loadLibrary(DIRECTORY) uses a fixed name, and
+#   java.library.path avoids extraction.
 set -euo pipefail
 
 version=9.9.3
@@ -31,7 +30,7 @@ public class Finding {
     public static void main(String[] args) {
         RocksDB.loadLibrary();
         if (args.length > 0) {
-            Runtime.getRuntime().halt(1); // as if it were killed
+            Runtime.getRuntime().halt(1); // simulates a kill
         }
     }
 }

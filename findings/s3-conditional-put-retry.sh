@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# AWS SDK for Java, conditional writes of S3: "create if absent" fails over the object that it has just created.
+# AWS SDK for Java: a retried conditional put conflicts with its own object.
 #
-# One would guess: putObject with If-None-Match: * either creates the object or says that somebody else has. A request
-#   whose outcome is unknown is not repeated blindly, or its repetition is told from a rival's.
-# What happens: S3 stores the object, but answers 500, as its documentation says to expect. The SDK repeats the request
-#   without a word, S3 finds the object there, and the caller gets 412 PreconditionFailed for his own object.
-# Why it matters: this request is how leases, fences and table formats let one of several writers win on S3. Here nobody
-#   wins. The loser has to look at the object, for example at a number of the attempt in its metadata.
+# Expected: putObject with If-None-Match: * either creates the object or reports that another writer did, even after an ambiguous
+#   failure.
+# Actual: S3 stores the object but returns 500, as its documentation allows. The SDK silently retries, and the caller gets 412
+#   PreconditionFailed.
+# Impact: leases, fencing and table formats use this request to elect one writer, and here none wins. After a 412, inspect the
+#   object, for example an attempt ID in its metadata.
 #
-# The server below is a stand-in for S3 that stores the first request and answers it with 500.
+# The server below is an S3 stub that stores the first request and responds with 500.
 set -euo pipefail
 
 version=2.57.8

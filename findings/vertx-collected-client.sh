@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# Vert.x: the garbage collector closes the open connections of a client that the program does not refer to any more.
+# Vert.x: garbage collection of an unreferenced client closes its open connections.
 #
-# One would guess: a program that holds an open WebSocket or NetSocket can forget the client that made it, as in
-#   vertx.createWebSocketClient().connect(...); the Vertx instance keeps what is in use.
-# What happens: the next collection shuts the client down. A connection that is just being made fails at once, and all that
-#   it has made are closed half a minute later. Both ends see an ordinary close, whatever is on its way.
-# Why it matters: connections end at random times, more often under load, and nothing in a log says why. A client has to
-#   be kept in a field as long as its connections are needed.
+# Expected: an open WebSocket or NetSocket keeps its client alive, as in vertx.createWebSocketClient().connect(...).
+# Actual: the next collection shuts the client down. Pending connections fail immediately, and established ones close half a
+#   minute later. Both ends see a normal close, even with data in flight.
+# Impact: connections drop at random, more often under load, and nothing is logged. Keep the client in a field while its
+#   connections are in use.
 set -euo pipefail
 
 version=5.0.7

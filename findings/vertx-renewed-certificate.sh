@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Vert.x: a server that is told to take its options for TLS anew goes on with the old certificate if only the file has changed.
+# Vert.x: updating TLS options keeps the old certificate if only the file changed.
 #
-# One would guess: updateSSLOptions() reads the key store again; that is what it is for.
-# What happens: it compares the options, which have the same path, reports "false" and does nothing. Only a second argument forces it.
-# Why it matters: nobody looks at the answer of a renewal that did not fail. The server is fine until the old certificate expires.
+# Expected: updateSSLOptions() reloads the key store.
+# Actual: the options compare equal, so it yields false and does nothing unless forced by a second argument.
+# Impact: the renewal appears to succeed until the old certificate expires.
 set -euo pipefail
 
 version=5.0.7

@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# Vert.x JSON Schema: a wrong value in a known property is reported as a property that is not known.
+# Vert.x JSON Schema: a property with an invalid value is reported as unknown.
 #
-# One would guess: with {"properties": {"name": {"type": "string"}}, "additionalProperties": false}, the value {"name": 5} fails
-#   because of its type, and for no other reason.
-# What happens: as soon as the value of "name" is wrong, "name" also counts as a property that the schema does not have. That is
-#   the last error.
-# Why it matters: vertx-openapi answers with the last error only. With a strict contract its users hear of an additional property
-#   where a number is too large, for example, and look for a typing error that is not there.
+# Expected: with {"properties": {"name": {"type": "string"}}, "additionalProperties": false}, {"name": 5} fails only the type
+#   check.
+# Actual: the last error also reports "name" as an additional property.
+# Impact: vertx-openapi returns only the last error, so with a strict contract an out-of-range number looks like a misspelled
+#   property.
 set -euo pipefail
 
 version=5.0.7

@@ -1,12 +1,10 @@
 #!/usr/bin/env bash
-# Vert.x: a WebSocket message above the limit is dropped, and the connection goes on with the next one.
+# Vert.x: an oversized WebSocket message is dropped while the connection stays open.
 #
-# One would guess: the limits of frames and of messages end alike, as RFC 6455 has it: with a close frame that says 1009.
-# What happens: a frame above its limit ends the connection, without a close frame (1006). A message above its limit only
-#   calls the exception handler of the receiver. The connection stays open, and later messages arrive as if nothing were
-#   missing. The sender is told nothing: all its writes succeed.
-# Why it matters: with messages that build on each other, such as events in order, there is a silent gap. The receiver has
-#   to close the connection in its exception handler.
+# Expected: exceeding the frame or message limit closes the connection with status 1009, per RFC 6455.
+# Actual: an oversized frame ends the connection without a close frame (1006). An oversized message only invokes the receiver's
+#   exception handler. Later messages arrive, and all writes succeed.
+# Impact: ordered messages have a silent gap. The receiver must close the connection in its exception handler.
 set -euo pipefail
 
 version=5.0.7

@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# Vert.x: the bound of a socket's write queue is given in bytes, but not kept in bytes.
+# Vert.x: a write queue limited to 1 KiB accepts 15 MiB.
 #
-# One would guess: after setWriteQueueMaxSize(1024), which its documentation gives in bytes for a NetSocket,
-#   writeQueueFull() says true as soon as more than 1 KiB waits for a peer that does not read.
-# What happens: buffers also wait in a second queue that counts them and not their bytes. With buffers of 1 MiB,
-#   writeQueueFull() still says false when 15 MiB have been written.
-# Why it matters: a server that relies on it for back-pressure, as pipeTo() does, needs for each slow peer sixteen times
-#   its largest buffer. Whoever has to bound memory has to count the bytes himself, by the futures of the writes.
+# Expected: after setWriteQueueMaxSize(1024), documented in bytes for a NetSocket, writeQueueFull() returns true once more than 1
+#   KiB is queued.
+# Actual: a second queue counts buffers instead of bytes. With 1 MiB buffers, writeQueueFull() still returns false after 15 MiB.
+# Impact: relying on it for backpressure, as pipeTo() does, costs sixteen times the largest buffer per slow peer. To bound memory,
+#   count bytes using the write futures.
 set -euo pipefail
 
 version=5.0.7

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# ZooKeeper and Kubernetes: servers that are told to reload their certificate miss a new one in a mounted secret.
+# ZooKeeper: a certificate renewed in a Kubernetes secret is not reloaded.
 #
-# One would guess: with sslQuorumReloadCertFiles, ZooKeeper takes a new certificate when the file at the configured path has new content.
-# What happens: it waits for an event about that very name. In a secret's volume each file is a link through "..data", and an update only
-#   replaces that one, so the event has another name. A file that is replaced itself is taken at once.
-# Why it matters: the port for clients reads the file for each connection, so the renewal seems to have worked. The servers go on showing each
-#   other the old certificate, and after it has expired the next election finds no leader.
+# Expected: sslQuorumReloadCertFiles reloads the certificate whenever the content at the configured path changes.
+# Actual: ZooKeeper watches that exact file name, but a secret update replaces only the "..data" symlink. Replacing the file
+#   itself works immediately.
+# Impact: the client port rereads the file per connection, so the renewal appears to work. Quorum peers keep the old certificate,
+#   and the first election after it expires fails.
 set -euo pipefail
 
 version=3.9.5

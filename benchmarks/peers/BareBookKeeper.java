@@ -9,7 +9,10 @@ import org.apache.bookkeeper.client.api.DigestType;
 import org.apache.bookkeeper.client.api.WriteHandle;
 import org.apache.bookkeeper.conf.ClientConfiguration;
 
-/** Nothing but a client of BookKeeper that adds entries. Arguments: those of Measurements, with ZooKeeper's address. */
+/**
+ * Benchmark driver that adds entries directly with the BookKeeper client. Takes the arguments of {@link Measurements},
+ * with the ZooKeeper address as the server.
+ */
 public final class BareBookKeeper implements Subject {
     private final BookKeeper client;
     private WriteHandle ledger;
@@ -50,6 +53,6 @@ public final class BareBookKeeper implements Subject {
 
     @Override
     public void read(Consumer<byte[]> events) {
-        throw new UnsupportedOperationException("it is measured by what it writes");
+        throw new UnsupportedOperationException("reads are not supported");
     }
 }

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A ZooKeeper and a bookie in one process, for a peer, with the settings that clusters of Headrace have. Arguments: directory,
- * two ports.
+ * Runs ZooKeeper and a bookie in one process for comparison benchmarks, configured as in a Headrace cluster. Arguments:
+ * the data directory, the ZooKeeper port and the bookie port.
  */
 public final class Bookie {
     public static void main(String[] arguments) throws Exception {

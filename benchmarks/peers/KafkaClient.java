@@ -22,8 +22,9 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Kafka's client. Arguments: those of Measurements. With the property flush each request is synced to disk before it is
- * acknowledged; without it, as Kafka does by default, when the system sees fit.
+ * Benchmark driver for the Kafka client. See {@link Measurements} for the arguments. If the system property
+ * {@code flush} is true, each request is synced to disk before it is acknowledged. Otherwise flushing is left to the
+ * OS, which is Kafka's default.
  */
 public final class KafkaClient implements Subject {
     private static final int MOST_BYTES = 2 << 20;
@@ -33,7 +34,7 @@ public final class KafkaClient implements Subject {
     private String topic;
     private int partitions;
 
-    /** Kafka writes most when requests may wait for more events, and a lone event has to wait, too. */
+    /** Lingering maximizes Kafka's throughput but adds latency to single events. */
     private int lingerMillis;
     private Thread reading;
     private final List<KafkaProducer<String, byte[]>> writers = new ArrayList<>();
@@ -83,7 +84,7 @@ public final class KafkaClient implements Subject {
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", address))) {
             admin.createTopics(List.of(made)).all().get();
         }
-        // An idempotent producer that begins with a topic as it is being made can repeat its first events for ever.
+        // An idempotent producer that starts while the topic is being created can retry its first events indefinitely.
         TimeUnit.SECONDS.sleep(1);
     }
 
@@ -127,7 +128,7 @@ public final class KafkaClient implements Subject {
                     consumer.poll(POLL).forEach(record -> events.accept(record.value()));
                 }
             } catch (org.apache.kafka.common.errors.InterruptException ended) {
-                // the next stream is opened
+                // Expected when the next stream is opened.
             }
         });
         thread.setDaemon(true);

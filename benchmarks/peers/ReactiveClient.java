@@ -20,11 +20,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 
-/** The reactive client, on the class path of the packaged server. Arguments: those of Measurements. */
+/**
+ * Benchmark driver for the reactive client, run on the packaged server's class path. See {@link Measurements} for the
+ * arguments.
+ */
 public final class ReactiveClient implements Subject {
     private static final long BYTES_IN_FLIGHT = 128 << 20;
 
-    /** Bytes as they are, without a copy. */
+    /** Pass-through serializer that avoids a copy on write. */
     private static final Serializer<byte[]> BYTES = new Serializer<>() {
         @Override
         public byte[] serialize(byte[] event) {
@@ -55,7 +58,7 @@ public final class ReactiveClient implements Subject {
         Measurements.of(subject, arguments).runAndExit();
     }
 
-    /** As the published client does it. */
+    /** Connects with the same security settings as the Pravega client driver. */
     private static HeadraceClient connect(String controller) throws IOException {
         String security = System.getProperty("security");
         if (security == null) {

@@ -1,4 +1,4 @@
-<!-- For the peers. What a start is waited for with, and warnings. -->
+<!-- Logging for the compared systems: warnings, and the lines used to detect startup. -->
 <configuration>
   <appender name="stdout" class="ch.qos.logback.core.ConsoleAppender">
     <encoder>

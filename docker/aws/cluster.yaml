@@ -1,29 +1,29 @@
 # A Headrace cluster on AWS: three machines in three zones, each with a ZooKeeper server, a bookie and a node. Any one may fail.
-# docs/operations/aws.md says how to start it, and what it costs.
+# See docs/operations/aws.md for instructions and costs.
 #
-# "docker/test aws-cluster" checks this template with AWS's own validator, creates it in an emulator, boots its three instances with the
-# real cloud-init and systemd, loses one, updates the stack and replaces one, loses a disk, and removes the stack. Untested are an update
-# of all three or to another version, instances that get other addresses, and AWS itself: rules, signals and roll-back, the order of
-# updates, rights, alarms, a stack whose disk has failed, what it deletes with a stack, Amazon Linux, and processors of ARM.
+# "docker/test aws-cluster" checks this template with the AWS validator, creates it in an emulator, boots three instances with real
+# cloud-init and systemd, terminates one, updates the stack and replaces one, deletes a volume, and deletes the stack. Not tested: updating
+# all three instances, version upgrades, address changes, and AWS itself (rules, signals, rollback, update order, permissions, alarms,
+# stacks with a failed volume, resource deletion, Amazon Linux, ARM).
 AWSTemplateFormatVersion: "2010-09-09"
 Description: A Headrace cluster in three zones, whose disks, names and administrator outlive its instances
 Parameters:
   Vpc: {Type: "AWS::EC2::VPC::Id"}
-  Subnets: {Type: "List<AWS::EC2::Subnet::Id>", Description: "Three with a way to the APIs of AWS, each in a zone of its own"}
-  Zones: {Type: "List<AWS::EC2::AvailabilityZone::Name>", Description: "Those of the subnets, in the same order"}
-  Release: {Type: String, AllowedPattern: "s3://[^/]+/.+\\.tar\\.gz", Description: The archive with Java for this kind of processor}
+  Subnets: {Type: "List<AWS::EC2::Subnet::Id>", Description: "Three subnets in different zones, with access to the AWS APIs"}
+  Zones: {Type: "List<AWS::EC2::AvailabilityZone::Name>", Description: "The availability zones of the subnets, in the same order"}
+  Release: {Type: String, AllowedPattern: "s3://[^/]+/.+\\.tar\\.gz", Description: S3 URL of the release archive with bundled Java for the instance architecture}
   ReleaseSha256: {Type: String, AllowedPattern: "[0-9a-f]{64}", Description: From SHA256SUMS}
   InstanceType: {Type: String, Default: m7i.large}
   Image:
     Type: AWS::SSM::Parameter::Value<AWS::EC2::Image::Id>
     Default: /aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-x86_64
-    Description: The newest one, so that updates of the stack may replace the instance; a version behind it (:42) avoids that
+    Description: Defaults to the latest AMI, so stack updates may replace instances. Append a version (:42) to pin it
   DiskGiB: {Type: Number, Default: 100, MinValue: 20, MaxValue: 16384}
 Rules:
-  ZonesOfSubnets: # a rule cannot compare their order: an instance says if that is wrong
+  ZonesOfSubnets: # rules cannot check the order; an instance reports a mismatch at boot
     Assertions:
       - Assert: {"Fn::EachMemberIn": [{"Fn::ValueOfAll": ["AWS::EC2::Subnet::Id", AvailabilityZone]}, {"Fn::RefAll": "AWS::EC2::AvailabilityZone::Name"}]}
-        AssertDescription: Zones must be those of the subnets
+        AssertDescription: Zones must match the zones of the subnets
 Resources:
   Storage:
     Type: AWS::S3::Bucket
@@ -81,14 +81,14 @@ Resources:
           - {Effect: Allow, Action: "s3:GetObject", Resource: !Sub ["arn:${AWS::Partition}:s3:::${Path}", {Path: !Select [1, !Split ["s3://", !Ref Release]]}]}
           - {Effect: Allow, Action: "ec2:DescribeVolumes", Resource: "*"}
           - {Effect: Allow, Action: "ec2:AttachVolume", Resource: [!Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:volume/${Disk1}", !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:volume/${Disk2}", !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:volume/${Disk3}"]}
-          # In place of a lost disk. To get one by an update would replace the other machines, too, while they are needed for a majority.
+          # Allows attaching a spare volume. Replacing a lost one through a stack update would also replace the machines needed for quorum.
           - {Effect: Allow, Action: "ec2:AttachVolume", Resource: !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:volume/*", Condition: {StringLike: {"aws:ResourceTag/headrace-spare": !Sub "*.${AWS::StackName}.internal"}}}
           - {Effect: Allow, Action: "ec2:AttachVolume", Resource: !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*", Condition: {StringEquals: {"aws:ResourceTag/headrace": !Ref AWS::StackName}}}
           - {Effect: Allow, Action: "route53:ChangeResourceRecordSets", Resource: !Sub "arn:${AWS::Partition}:route53:::hostedzone/${Names}"}
           - {Effect: Allow, Action: ["ssm:PutParameter", "ssm:GetParameter"], Resource: !Sub "arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/headrace/${AWS::StackName}/*"}
           - {Effect: Allow, Action: "cloudwatch:PutMetricData", Resource: "*", Condition: {StringEquals: {"cloudwatch:namespace": Headrace}}}
           - {Effect: Allow, Action: "cloudformation:SignalResource", Resource: !Ref AWS::StackId}
-          # A shell without SSH. AWS's own policy for that would also allow to read all parameters, the passwords of other stacks among them.
+          # Session Manager access. The AWS managed policy would also expose all parameters, including other stacks' passwords.
           - {Effect: Allow, Action: ["ssm:UpdateInstanceInformation", "ssmmessages:CreateControlChannel", "ssmmessages:CreateDataChannel", "ssmmessages:OpenControlChannel", "ssmmessages:OpenDataChannel"], Resource: "*"}
   Template:
     Type: AWS::EC2::LaunchTemplate
@@ -96,7 +96,7 @@ Resources:
       LaunchTemplateData:
         ImageId: !Ref Image
         InstanceType: !Ref InstanceType
-        BlockDeviceMappings: [{DeviceName: /dev/xvda, Ebs: {Encrypted: true, VolumeType: gp3, VolumeSize: 10, DeleteOnTermination: true}}] # the system's disk in Amazon Linux
+        BlockDeviceMappings: [{DeviceName: /dev/xvda, Ebs: {Encrypted: true, VolumeType: gp3, VolumeSize: 10, DeleteOnTermination: true}}] # the root volume in Amazon Linux
         IamInstanceProfile: {Arn: !GetAtt Profile.Arn}
         SecurityGroupIds: [!Ref Server]
         MetadataOptions: {HttpTokens: required, HttpPutResponseHopLimit: 1, InstanceMetadataTags: enabled}
@@ -107,12 +107,12 @@ Resources:
             export AWS_DEFAULT_REGION=${AWS::Region}
             imds=$(printenv AWS_EC2_METADATA_SERVICE_ENDPOINT || echo http://169.254.169.254)
             token=$(curl -fsS -X PUT -H 'X-aws-ec2-metadata-token-ttl-seconds: 60' "$imds/latest/api/token")
-            about() { curl -fsS -H "X-aws-ec2-metadata-token: $token" "$imds/latest/meta-data/$1"; }
-            me=$(about instance-id)
-            number=$(about tags/instance/headrace-number)
-            # Nobody waits for the first two when the stack is created: one machine alone is never ready.
+            metadata() { curl -fsS -H "X-aws-ec2-metadata-token: $token" "$imds/latest/meta-data/$1"; }
+            me=$(metadata instance-id)
+            number=$(metadata tags/instance/headrace-number)
+            # Stack creation does not wait for the first two machines, because a single machine can never become ready.
             signal() { aws cloudformation signal-resource --stack-name '${AWS::StackId}' --logical-resource-id "Machine$number" --unique-id "$me" --status "$1" || true; }
-            trap 'echo "This has failed: $BASH_COMMAND" >&2; signal FAILURE' ERR
+            trap 'echo "Command failed: $BASH_COMMAND" >&2; signal FAILURE' ERR
             aws s3 cp --no-progress '${Release}' /tmp/headrace.tar.gz
             echo '${ReleaseSha256}  /tmp/headrace.tar.gz' | sha256sum --check --quiet
             mkdir -p /opt/headrace
@@ -120,7 +120,7 @@ Resources:
             case $number in 1) disk=${Disk1} ;; 2) disk=${Disk2} ;; *) disk=${Disk3} ;; esac
             /opt/headrace/aws/boot cluster "$disk" '${Names}' '${AWS::StackName}' '${Storage}' "$number"
             signal SUCCESS
-  Machine1: # a group of one replaces a lost instance; an update waits until the machine before is ready again
+  Machine1: # a single-instance group replaces a lost instance; updates wait until the previous machine is ready
     Type: AWS::AutoScaling::AutoScalingGroup
     DependsOn: Rights
     UpdatePolicy: {AutoScalingRollingUpdate: {MinInstancesInService: 0, MaxBatchSize: 1, WaitOnResourceSignals: true, PauseTime: PT15M, SuspendProcesses: [HealthCheck, ReplaceUnhealthy, AZRebalance, AlarmNotification, ScheduledActions]}}
@@ -158,7 +158,7 @@ Resources:
   NotReady1:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: Machine 1 is not ready, or its instance is gone. journalctl -u 'headrace@*' says why.
+      AlarmDescription: Machine 1 is not ready, or its instance is down. See journalctl -u 'headrace@*' for details.
       Namespace: Headrace
       MetricName: Ready
       Dimensions: [{Name: Name, Value: !Sub "one.${AWS::StackName}.internal"}]
@@ -173,7 +173,7 @@ Resources:
   NotReady2:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: Machine 2 is not ready, or its instance is gone. journalctl -u 'headrace@*' says why.
+      AlarmDescription: Machine 2 is not ready, or its instance is down. See journalctl -u 'headrace@*' for details.
       Namespace: Headrace
       MetricName: Ready
       Dimensions: [{Name: Name, Value: !Sub "two.${AWS::StackName}.internal"}]
@@ -188,7 +188,7 @@ Resources:
   NotReady3:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: Machine 3 is not ready, or its instance is gone. journalctl -u 'headrace@*' says why.
+      AlarmDescription: Machine 3 is not ready, or its instance is down. See journalctl -u 'headrace@*' for details.
       Namespace: Headrace
       MetricName: Ready
       Dimensions: [{Name: Name, Value: !Sub "three.${AWS::StackName}.internal"}]
@@ -201,9 +201,9 @@ Resources:
       TreatMissingData: breaching
       AlarmActions: [!Ref Alarms]
 Outputs:
-  Controller: {Value: !Sub "tls://one.${AWS::StackName}.internal:9090", Description: "Or two, or three. Pravega's client takes one of them, others a list"}
-  ClientGroup: {Value: !Ref Clients, Description: Put your programs into this security group}
-  Alarms: {Value: !Ref Alarms, Description: The topic that hears when a machine is not ready}
-  Bucket: {Value: !Ref Storage, Description: "Long-term storage, certificates and accounts. It stays when the stack is deleted"}
-  Disks: {Value: !Sub "${Disk1},${Disk2},${Disk3}", Description: Their snapshots stay when the stack is deleted}
-  Administrator: {Value: !Sub "/headrace/${AWS::StackName}", Description: Parameters of Systems Manager with his password and the authority}
+  Controller: {Value: !Sub "tls://one.${AWS::StackName}.internal:9090", Description: "Hosts two and three also work. The Pravega client accepts one address, other clients a list"}
+  ClientGroup: {Value: !Ref Clients, Description: Add client applications to this security group}
+  Alarms: {Value: !Ref Alarms, Description: SNS topic notified when a machine is not ready}
+  Bucket: {Value: !Ref Storage, Description: "Long-term storage, certificates and accounts. Retained when the stack is deleted"}
+  Disks: {Value: !Sub "${Disk1},${Disk2},${Disk3}", Description: Data volumes. Snapshots are retained when the stack is deleted}
+  Administrator: {Value: !Sub "/headrace/${AWS::StackName}", Description: Parameter Store path of the admin password and CA certificate}

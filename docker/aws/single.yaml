@@ -1,38 +1,38 @@
-# One Headrace server on AWS. docs/operations/aws.md says how to start it, and what it costs.
+# A single Headrace server on AWS. See docs/operations/aws.md for instructions and costs.
 #
-# docker/test checks this template with AWS's own validator, creates it in an emulator, and boots its instance with the real
-# cloud-init and systemd, updates the stack, and boots the next one. "docker/test aws-recovery" starts a stack on a copy of another's
-# disk, and removes both. Untested are an update to another version, and AWS itself: rules, signals and roll-back, rights, alarms,
-# that it makes snapshots and disks of them, what it deletes with a stack, Amazon Linux, and processors of ARM.
+# docker/test checks this template with the AWS validator, creates it in an emulator, boots the instance with real cloud-init and systemd,
+# updates the stack, and boots the replacement. "docker/test aws-recovery" starts a stack from a copy of another stack's volume, and deletes
+# both. Not tested: version upgrades, and AWS itself (rules, signals, rollback, permissions, alarms, creating and restoring snapshots,
+# resource deletion, Amazon Linux, ARM).
 AWSTemplateFormatVersion: "2010-09-09"
 Description: One Headrace server, whose disk, name and administrator outlive its instance
 Parameters:
   Vpc: {Type: "AWS::EC2::VPC::Id"}
-  Subnet: {Type: "AWS::EC2::Subnet::Id", Description: With a way to the APIs of AWS}
-  Zone: {Type: "AWS::EC2::AvailabilityZone::Name", Description: That of the subnet}
-  Release: {Type: String, AllowedPattern: "s3://[^/]+/.+\\.tar\\.gz", Description: The archive with Java for this kind of processor}
+  Subnet: {Type: "AWS::EC2::Subnet::Id", Description: A subnet with access to the AWS APIs}
+  Zone: {Type: "AWS::EC2::AvailabilityZone::Name", Description: The availability zone of the subnet}
+  Release: {Type: String, AllowedPattern: "s3://[^/]+/.+\\.tar\\.gz", Description: S3 URL of the release archive with bundled Java for the instance architecture}
   ReleaseSha256: {Type: String, AllowedPattern: "[0-9a-f]{64}", Description: From SHA256SUMS}
   InstanceType: {Type: String, Default: m7i.large}
   Image:
     Type: AWS::SSM::Parameter::Value<AWS::EC2::Image::Id>
     Default: /aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-x86_64
-    Description: The newest one, so that updates of the stack may replace the instance; a version behind it (:42) avoids that
+    Description: Defaults to the latest AMI, so stack updates may replace instances. Append a version (:42) to pin it
   DiskGiB: {Type: Number, Default: 100, MinValue: 20, MaxValue: 16384}
   LongTermStorage:
     Type: String
     Default: s3
     AllowedValues: [s3, disk]
-    Description: Where old data is kept, for good. With disk there is a snapshot each day, which is a whole backup.
+    Description: Long-term storage type. Cannot be changed later. With disk, daily snapshots provide a full backup.
   Snapshot:
     Type: String
     Default: ""
     AllowedPattern: "(snap-[0-9a-f]+)?"
-    Description: For a new stack only, the backup that its disk begins with. It cannot be changed later.
+    Description: Snapshot to restore the volume from when creating a stack. Cannot be changed later.
 Rules:
   ZoneOfSubnet:
     Assertions:
       - Assert: {"Fn::EachMemberIn": [{"Fn::ValueOfAll": ["AWS::EC2::Subnet::Id", AvailabilityZone]}, {"Fn::RefAll": "AWS::EC2::AvailabilityZone::Name"}]}
-        AssertDescription: Zone must be that of the subnet
+        AssertDescription: Zone must match the zone of the subnet
   WholeBackup:
     RuleCondition: !Not [!Equals [!Ref Snapshot, ""]]
     Assertions:
@@ -98,7 +98,7 @@ Resources:
           - {Effect: Allow, Action: "ssm:PutParameter", Resource: !Sub "arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/headrace/${AWS::StackName}/*"}
           - {Effect: Allow, Action: "cloudwatch:PutMetricData", Resource: "*", Condition: {StringEquals: {"cloudwatch:namespace": Headrace}}}
           - {Effect: Allow, Action: "cloudformation:SignalResource", Resource: !Ref AWS::StackId}
-          # A shell without SSH. AWS's own policy for that would also allow to read all parameters, the passwords of other stacks among them.
+          # Session Manager access. The AWS managed policy would also expose all parameters, including other stacks' passwords.
           - {Effect: Allow, Action: ["ssm:UpdateInstanceInformation", "ssmmessages:CreateControlChannel", "ssmmessages:CreateDataChannel", "ssmmessages:OpenControlChannel", "ssmmessages:OpenDataChannel"], Resource: "*"}
   Template:
     Type: AWS::EC2::LaunchTemplate
@@ -106,7 +106,7 @@ Resources:
       LaunchTemplateData:
         ImageId: !Ref Image
         InstanceType: !Ref InstanceType
-        BlockDeviceMappings: [{DeviceName: /dev/xvda, Ebs: {Encrypted: true, VolumeType: gp3, VolumeSize: 10, DeleteOnTermination: true}}] # the system's disk in Amazon Linux
+        BlockDeviceMappings: [{DeviceName: /dev/xvda, Ebs: {Encrypted: true, VolumeType: gp3, VolumeSize: 10, DeleteOnTermination: true}}] # the root volume in Amazon Linux
         IamInstanceProfile: {Arn: !GetAtt Profile.Arn}
         SecurityGroupIds: [!Ref Server]
         MetadataOptions: {HttpTokens: required, HttpPutResponseHopLimit: 1}
@@ -120,7 +120,7 @@ Resources:
               token=$(curl -fsS -X PUT -H 'X-aws-ec2-metadata-token-ttl-seconds: 60' "$imds/latest/api/token")
               me=$(curl -fsS -H "X-aws-ec2-metadata-token: $token" "$imds/latest/meta-data/instance-id")
               signal() { aws cloudformation signal-resource --stack-name '${AWS::StackId}' --logical-resource-id Group --unique-id "$me" --status "$1"; }
-              trap 'echo "This has failed: $BASH_COMMAND" >&2; signal FAILURE' ERR
+              trap 'echo "Command failed: $BASH_COMMAND" >&2; signal FAILURE' ERR
               aws s3 cp --no-progress '${Release}' /tmp/headrace.tar.gz
               echo '${ReleaseSha256}  /tmp/headrace.tar.gz' | sha256sum --check --quiet
               mkdir -p /opt/headrace
@@ -128,7 +128,7 @@ Resources:
               /opt/headrace/aws/boot install '${Disk}' '${Names}' 'one.${AWS::StackName}.internal' '/headrace/${AWS::StackName}' standalone ${Tier2}
               signal SUCCESS
             - Tier2: !If [OnDisk, "", !Sub "--tier2 's3://${Storage}/data?region=${AWS::Region}'"]
-  Group: # of one: it replaces a lost instance, and an update stops the old one first
+  Group: # a single-instance group replaces a lost instance; updates stop the old instance first
     Type: AWS::AutoScaling::AutoScalingGroup
     DependsOn: Rights
     CreationPolicy: {ResourceSignal: {Count: 1, Timeout: PT15M}}
@@ -144,7 +144,7 @@ Resources:
   NotReady:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: Headrace is not ready, or its instance is gone. journalctl -u headrace says why.
+      AlarmDescription: Headrace is not ready, or its instance is down. See journalctl -u headrace for details.
       Namespace: Headrace
       MetricName: Ready
       Dimensions: [{Name: Name, Value: !Sub "one.${AWS::StackName}.internal"}]
@@ -166,7 +166,7 @@ Resources:
     Type: AWS::DLM::LifecyclePolicy
     Condition: OnDisk
     Properties:
-      Description: The disk of Headrace each day for a week
+      Description: Daily Headrace volume snapshots retained for a week
       State: ENABLED
       ExecutionRoleArn: !GetAtt SnapshotRole.Arn
       PolicyDetails:
@@ -175,8 +175,8 @@ Resources:
         Schedules: [{Name: daily, CreateRule: {Interval: 24, IntervalUnit: HOURS, Times: ["03:00"]}, RetainRule: {Count: 7}, CopyTags: true}]
 Outputs:
   Controller: {Value: !Sub "tls://one.${AWS::StackName}.internal:9090"}
-  ClientGroup: {Value: !Ref Clients, Description: Put your programs into this security group}
-  Alarms: {Value: !Ref Alarms, Description: The topic that hears when the server is not ready}
-  Bucket: {Value: !Ref Storage, Description: "Long-term storage. It stays when the stack is deleted"}
-  Disk: {Value: !Ref Disk, Description: Its snapshots stay when the stack is deleted}
-  Administrator: {Value: !Sub "/headrace/${AWS::StackName}", Description: Parameters of Systems Manager with his password and the authority}
+  ClientGroup: {Value: !Ref Clients, Description: Add client applications to this security group}
+  Alarms: {Value: !Ref Alarms, Description: SNS topic notified when the server is not ready}
+  Bucket: {Value: !Ref Storage, Description: "Long-term storage. Retained when the stack is deleted"}
+  Disk: {Value: !Ref Disk, Description: Data volume. Snapshots are retained when the stack is deleted}
+  Administrator: {Value: !Sub "/headrace/${AWS::StackName}", Description: Parameter Store path of the admin password and CA certificate}

@@ -1,17 +1,17 @@
-# One server, or a cluster, for programs in the same Kubernetes cluster or outside. docs/operations/kubernetes.md says how to start and upgrade them.
+# A single server or a cluster, for clients inside or outside Kubernetes. See docs/operations/kubernetes.md to install and upgrade.
 #
-# Each build checks the chart: Helm's lint, all templates, and every field of the manifests. docker/test runs the pod of one server with
-# its rights and volumes. docker/test helm runs a server and a cluster in Kubernetes 1.34 on three test hosts. Untested are the storage
-# classes, load balancers and name servers of clouds, and processors other than x86-64.
+# Every build lints the chart, renders all templates and validates every manifest field. docker/test runs the single-server pod with its
+# security context and volumes. docker/test helm runs a server and a cluster in Kubernetes 1.34 on three test hosts. Not tested: cloud
+# storage classes, load balancers and DNS, and architectures other than x86-64.
 
-# Build it with docker/Dockerfile, and push it to where your nodes find it.
+# Build the image with docker/Dockerfile and push it to a registry that your nodes can reach.
 image: headrace
 imagePullPolicy: IfNotPresent
 
-# Java's options: heap and direct memory have 1 GiB each, and memory below must fit.
+# JVM options. Heap and direct memory default to 1 GiB each and must fit within the memory limits below.
 javaOptions: ""
 
-# Without a cluster: a single server. It makes its certificate and an administrator by itself; the notes of the release say where.
+# The single server, used unless cluster.enabled is set. It generates its certificate and admin account; see "helm get notes".
 server:
   disk: 20Gi
   resources:
@@ -20,37 +20,39 @@ server:
 
 cluster:
   enabled: false
-  # The secret with its certificate, accounts and keys.
+  # The Secret that holds the cluster certificate, accounts and keys.
   secret: headrace-security
-  # Long-term storage, which all nodes reach: s3://BUCKET/PREFIX?region=REGION, hdfs://…
+  # Long-term storage, reachable from all nodes: s3://BUCKET/PREFIX?region=REGION, hdfs://…
   tier2: ""
-  # A secret with variables for the nodes, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, unless serviceAccount has a role.
+  # A Secret with environment variables for the nodes, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Not needed if serviceAccount has
+  # a role.
   tier2Secret: ""
-  # An image of their own is for upgrades, which replace one part after the other: see docs/operations/kubernetes.md.
+  # Per-component images allow upgrading one component at a time; see docs/operations/kubernetes.md.
   zookeeper: {servers: 3, image: "", disk: 5Gi, resources: {requests: {cpu: 250m, memory: 2Gi}, limits: {memory: 2Gi}}}
   bookies: {count: 3, image: "", disk: 100Gi, resources: {requests: {cpu: "1", memory: 3Gi}, limits: {memory: 3Gi}}}
   nodes: {count: 3, disk: 20Gi, resources: {requests: {cpu: "1", memory: 3Gi}, limits: {memory: 3Gi}}}
-  # Ensemble, copies, and copies that are synced before a write is acknowledged. With four bookies or more: 3/3/2.
+  # Ensemble size, write quorum and ack quorum. With four or more bookies, use 3/3/2.
   copies: 2/2/2
-  # The zone of each bookie, so that copies are in different ones: headrace-bookie-0=a,…
+  # The zone of each bookie, used to spread replicas across zones: headrace-bookie-0=a,…
   racks: ""
-  # Pods of one part are spread over zones and machines. DoNotSchedule: one that cannot be waits; all machines then need a zone.
+  # Each component's pods are spread across zones and machines. With DoNotSchedule, a pod that would violate this stays pending, and every
+  # machine needs a zone label.
   whenUnsatisfiable: ScheduleAnyway
 
-# Empty: the class that Kubernetes takes by itself.
+# If empty, the default storage class is used.
 storageClass: ""
 
-# For the rights on S3: a service account with a role.
+# A service account with a role that grants S3 access.
 serviceAccount: ""
 
-# For clients outside: each server gets a load balancer, and a name in this domain: headrace-0.DOMAIN, or headrace-bootstrap.DOMAIN,
-# headrace-node-0.DOMAIN and so on. The names are set by external-dns, or by you. Pods must find them, too; a cluster's certificate must
-# have them.
+# External access. Each server gets a load balancer and a name in this domain: headrace-0.DOMAIN, or headrace-bootstrap.DOMAIN,
+# headrace-node-0.DOMAIN and so on. Create the DNS records manually or with external-dns. The names must also resolve from pods, and a
+# cluster's certificate must include them.
 outside:
   domain: ""
-  # false: there are load balancers, but servers do not send clients to them yet.
+  # If false, the load balancers are created but not yet advertised to clients.
   advertised: true
-  # Networks that may connect, that of the pods among them. Empty: all.
+  # Networks allowed to connect; include the pod network. If empty, all are allowed.
   sources: []
-  # Of the load balancers: in most clouds they are public, unless an annotation says otherwise.
+  # Load balancer annotations. Most clouds create public load balancers by default.
   annotations: {}

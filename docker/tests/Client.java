@@ -38,30 +38,30 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * Writes numbered events with the published client of Pravega, or reads them and says whether all are there, in order.
+ * Writes numbered events with the Pravega client, or reads them back and verifies completeness and order.
  *
  * <pre>
- *   write STREAM FIRST COUNT PER_SECOND   goes on until there is the file UNTIL, if one is named in the environment
+ *   write STREAM FIRST COUNT PER_SECOND   if $UNTIL is set, continues until that file exists
  *   read STREAM COUNT
- *   leave     has a transaction committed and another one open, a reader group half-way, and a table
- *   resume    goes on with all of that
+ *   leave     creates a committed and an open transaction, a reader group in mid-stream, and a table
+ *   resume    verifies that state and continues from it
  * </pre>
  *
- * Where the server is, and who asks, stands in the same variables as for {@code headrace}.
+ * <p>Reads the server address and credentials from the same environment variables as {@code headrace}.
  */
 public final class Client {
     private static final String SCOPE = "test";
     private static final int KEYS = 10;
-    private static final int MOST = 1_000_000;
+    private static final int MAX_EVENTS = 1_000_000;
     private static final int HALF = 1_000;
     private static final int ENTRIES = 100;
     private static final UTF8StringSerializer UTF8 = new UTF8StringSerializer();
 
-    // Kept here, since a logger that nobody has is forgotten.
-    private static final Logger UNCLOSED = Logger.getLogger("io.grpc.internal.ManagedChannelOrphanWrapper");
+    // A strong reference prevents the logger from being garbage collected.
+    private static final Logger CHANNEL_LEAK_LOGGER = Logger.getLogger("io.grpc.internal.ManagedChannelOrphanWrapper");
 
     public static void main(String[] args) throws Exception {
-        UNCLOSED.setLevel(Level.OFF); // nothing is closed here, see below
+        CHANNEL_LEAK_LOGGER.setLevel(Level.OFF); // Clients are deliberately left open; see below.
         Map<String, String> environment = System.getenv();
         ClientConfig.ClientConfigBuilder config =
                 ClientConfig.builder().controllerURI(URI.create(environment.get("HEADRACE_CONTROLLER")));
@@ -71,7 +71,7 @@ public final class Client {
             config.trustStore(environment.get("HEADRACE_TRUST"))
                     .credentials(new DefaultCredentials(password, environment.get("HEADRACE_USER")));
         }
-        boolean good =
+        boolean success =
                 switch (args[0]) {
                     case "write" -> write(
                             config.build(),
@@ -89,26 +89,26 @@ public final class Client {
                     case "resume" -> resume(config.build());
                     default -> throw new IllegalArgumentException(args[0]);
                 };
-        // The client can take for ever to close.
-        Runtime.getRuntime().halt(good ? 0 : 1);
+        // Closing the client can hang indefinitely.
+        Runtime.getRuntime().halt(success ? 0 : 1);
     }
 
     private static boolean write(ClientConfig config, String stream, int first, int count, int perSecond, Path until)
             throws Exception {
         create(config, stream);
-        // It tries at its usual times: after 1, 11, 31, 51 s and so on. But it does not give up after 91 s: on a busy
-        // machine a restart may take longer.
-        EventWriterConfig patient = EventWriterConfig.builder().retryAttempts(20).build();
+        // Keep the default backoff (retries after 1, 11, 31, 51 s, ...) but retry beyond the default 91 s, because a
+        // restart can take longer on a busy machine.
+        EventWriterConfig writerConfig = EventWriterConfig.builder().retryAttempts(20).build();
         EventStreamWriter<String> writer =
-                EventStreamClientFactory.withScope(SCOPE, config).createEventWriter(stream, UTF8, patient);
-        writer.writeEvent("first", "-1").get(5, TimeUnit.MINUTES); // connects
+                EventStreamClientFactory.withScope(SCOPE, config).createEventWriter(stream, UTF8, writerConfig);
+        writer.writeEvent("first", "-1").get(5, TimeUnit.MINUTES); // Establishes the connection.
         System.out.println("connected");
         AtomicLong slowest = new AtomicLong();
         List<CompletableFuture<Void>> written = new ArrayList<>();
         long start = System.nanoTime();
         int i = 0;
-        for (; i < count || i < MOST && !Files.exists(until); i++) {
-            // One for each key at a time: a sync for each event would take a quarter of the machine.
+        for (; i < count || i < MAX_EVENTS && !Files.exists(until); i++) {
+            // Send in bursts of one event per key. A sync per event would use a quarter of the machine's capacity.
             long due = start + (i - i % KEYS) * 1_000_000_000L / perSecond;
             TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
             long sent = System.nanoTime();
@@ -118,7 +118,7 @@ public final class Client {
         CompletableFuture.allOf(written.toArray(new CompletableFuture<?>[0])).get(5, TimeUnit.MINUTES);
         long millis = TimeUnit.NANOSECONDS.toMillis(slowest.get());
         System.out.println("wrote " + i + " events, the slowest in " + millis + " ms");
-        return i < MOST;
+        return i < MAX_EVENTS;
     }
 
     private static void create(ClientConfig config, String stream) {
@@ -132,7 +132,10 @@ public final class Client {
                         .build());
     }
 
-    /** Reads on in a group, which has read the events in {@code seen}, until these are so many. */
+    /**
+     * Resumes a reader group that has already read the events in {@code seen}, until it has read {@code count} in
+     * total.
+     */
     private static boolean read(ClientConfig config, String stream, String group, BitSet seen, int count) {
         ReaderGroupManager.withScope(SCOPE, config)
                 .createReaderGroup(
@@ -147,7 +150,7 @@ public final class Client {
             int event = read.getEvent() == null ? -1 : Integer.parseInt(read.getEvent());
             if (event >= 0) {
                 if (event < last[event % KEYS] || seen.get(event)) {
-                    System.out.println("event " + event + " came after " + last[event % KEYS] + ", or twice");
+                    System.out.println("duplicate or out-of-order event " + event + " after " + last[event % KEYS]);
                     return false;
                 }
                 seen.set(event);
@@ -165,7 +168,7 @@ public final class Client {
         begin(writer, 0).commit();
         Transaction<String> open = begin(writer, HALF);
         BitSet seen = new BitSet();
-        boolean good = read(config, "left", "left", seen, HALF / 2);
+        boolean success = read(config, "left", "left", seen, HALF / 2);
 
         KeyValueTableManager.create(config)
                 .createKeyValueTable(
@@ -184,14 +187,14 @@ public final class Client {
         table.update(new Put(key(ENTRIES), id)).get(1, TimeUnit.MINUTES);
         table.update(new Put(key(ENTRIES + 1), ByteBuffer.wrap(seen.toByteArray())))
                 .get(1, TimeUnit.MINUTES);
-        return good;
+        return success;
     }
 
     private static boolean resume(ClientConfig config) throws Exception {
         KeyValueTable table = table(config);
         for (int i = 0; i < ENTRIES; i++) {
             if (!value(table, i).equals(key(i).getPrimaryKey())) {
-                System.out.println("entry " + i + " of the table has another value");
+                System.out.println("unexpected value in table entry " + i);
                 return false;
             }
         }
@@ -201,10 +204,10 @@ public final class Client {
     }
 
     private static TransactionalEventStreamWriter<String> transactions(ClientConfig config) {
-        EventWriterConfig lasting =
+        EventWriterConfig writerConfig =
                 EventWriterConfig.builder().transactionTimeoutTime(600_000).build();
         return EventStreamClientFactory.withScope(SCOPE, config)
-                .createTransactionalEventWriter("left", UTF8, lasting);
+                .createTransactionalEventWriter("left", UTF8, writerConfig);
     }
 
     private static Transaction<String> begin(TransactionalEventStreamWriter<String> writer, int first)

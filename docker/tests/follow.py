@@ -1,9 +1,9 @@
-"""Runs the commands of a page in the present folder, one after the other: follow.py PAGE [TEXT OF COMMANDS TO LEAVE OUT]...
+"""Runs the commands of a documentation page in order, in the current directory. Usage: follow.py PAGE [SKIP_TEXT]...
 
-A command stands in a block, begins with ./headrace, and must succeed. If it has a $ in front, the lines behind it must be among those
-that it prints, in their order; "…" stands for anything there, as do times, ids and ports that the system chooses.
+A command is a code block line that starts with ./headrace, and must succeed. If it is prefixed with $, the following lines must appear
+in its output, in order. "…", timestamps, IDs and ephemeral ports are wildcards.
 
-A server runs until a later block starts servers, or another one wants its data directory.
+A server runs until a later block starts servers, or another server needs its data directory.
 """
 
 import re
@@ -13,17 +13,17 @@ import sys
 import time
 from pathlib import Path
 
-PATIENCE_SECONDS = 300
+TIMEOUT_SECONDS = 300
 SERVER = re.compile(r"\./headrace (standalone|server|bookie|zookeeper|cluster start)\b")
-# What these print becomes true after a while: a server looks at its accounts now and then, for instance.
+# These commands are retried because their output is eventually consistent; for example, accounts are reloaded periodically.
 EVENTUALLY = re.compile(r"\./headrace (audit|cluster status|.* --certificate)\b")
-ANYTHING = re.compile(r"…|\d{4}-\d\d-\d\dT[\d:.]+Z|[\da-f-]{36}|(?<=:)[3-6]\d{4}\b")
+WILDCARD = re.compile(r"…|\d{4}-\d\d-\d\dT[\d:.]+Z|[\da-f-]{36}|(?<=:)[3-6]\d{4}\b")
 ASKS_FOR_PASSWORD = re.compile(r"\./headrace user add \w+$")
 TYPED = "of the test only\n" * 2
 
 
 def blocks(page):
-    """Yields the commands of each block, with the lines that they print."""
+    """Yields the commands of each block, with their expected output."""
     for fenced, indented in re.findall(r"^```\n(\$ .*?)^```|^(    (?:\$ )?\./headrace .*?)\n\n(?=\S|    \$)", page + "\n.", re.M | re.S):
         text = re.sub(r"\\\n\s*", "", fenced or indented)
         commands = []
@@ -37,7 +37,7 @@ def blocks(page):
 
 def has(output, lines):
     rest = iter(output.splitlines())
-    patterns = (".*".join(map(re.escape, ANYTHING.split(line))) for line in lines if line != "…")
+    patterns = (".*".join(map(re.escape, WILDCARD.split(line))) for line in lines if line != "…")
     return all(any(re.fullmatch(pattern, line.strip()) for line in rest) for pattern in patterns)
 
 
@@ -48,7 +48,7 @@ def fail(command, lines, output):
 def start(command, lines, log):
     with log.open("w") as out:
         server = subprocess.Popen(["bash", "-c", "exec " + command], stdin=subprocess.DEVNULL, stdout=out, stderr=out)
-    end = time.monotonic() + PATIENCE_SECONDS
+    end = time.monotonic() + TIMEOUT_SECONDS
     while not re.search(r"^READY .*\n", log.read_text(), re.M):
         if server.poll() is not None or time.monotonic() > end:
             fail(command, ["READY …"], log.read_text())
@@ -59,38 +59,38 @@ def start(command, lines, log):
 
 
 def stop(servers):
-    """The last one first, since it may need the others."""
+    """Stops servers in reverse order, because later ones may depend on earlier ones."""
     for server in reversed(servers):
         server.send_signal(signal.SIGTERM)
-        server.wait(PATIENCE_SECONDS)
+        server.wait(TIMEOUT_SECONDS)
 
 
 def run(command, lines):
-    end = time.monotonic() + (PATIENCE_SECONDS if EVENTUALLY.match(command) else 0)
-    is_refused = any(line.startswith("headrace: ") for line in lines)
+    end = time.monotonic() + (TIMEOUT_SECONDS if EVENTUALLY.match(command) else 0)
+    expects_error = any(line.startswith("headrace: ") for line in lines)
     in_terminal = ["script", "-qec", command, "/dev/null"]
     shell = in_terminal if ASKS_FOR_PASSWORD.match(command) else ["bash", "-c", command]
     while True:
         done = subprocess.run(shell, input=TYPED, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        if (done.returncode != 0) == is_refused and has(done.stdout, lines):
+        if (done.returncode != 0) == expects_error and has(done.stdout, lines):
             return
         if time.monotonic() > end:
             fail(command, lines, done.stdout)
         time.sleep(1)
 
 
-def main(page, *left_out):
+def main(page, *skipped):
     text = Path(page).read_text()
     found = list(blocks(text))
     if sum(map(len, found)) != len(re.findall(r"^ *(\$ )?\./headrace ", text, re.M)):
-        sys.exit(f"{page} has commands that stand in no block")
+        sys.exit(f"{page} has commands outside a code block")
     servers = {}
     for number, commands in enumerate(found):
         if any(SERVER.match(command) for command, _ in commands):
             stop(servers.values())
             servers.clear()
         for command, lines in commands:
-            if any(part in command for part in left_out):
+            if any(part in command for part in skipped):
                 continue
             print(command, flush=True)
             if SERVER.match(command):

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Starts Kubernetes, with images of the last version and of this one, for the commands of docs/operations/kubernetes.md. Sourced.
+# Starts Kubernetes with images of the previous and current versions, to test docs/operations/kubernetes.md. Source this file.
 . /source/docker/tests/kubernetes.sh
-finish() {
+dump_logs() {
   kubectl get pods -o wide
   kubectl get events
   for pod in $(kubectl get pods -o name); do kubectl logs --prefix --tail 150 "$pod"; done
 }
 
-# section TITLE   runs its commands
+# section TITLE   runs the commands in that section of the page
 section() { eval "$(sed -n "/^## $1\$/,/^## /s/^    //p" /source/docs/operations/kubernetes.md)"; }
 headrace() { /images/headrace/headrace "$@"; }
 helm() { command helm "$@" --values /root/small.yaml --timeout 10m; }
@@ -17,7 +17,7 @@ server: &small {resources: {requests: {cpu: 100m}}}
 cluster: {zookeeper: *small, bookies: *small, nodes: *small}
 END
 
-# connect HOST FOLDER   points the client to a server that has no events yet; the folder has authority and password
+# connect HOST DIR   points the client at an empty server; DIR holds the CA certificate and password
 connect() {
   export HEADRACE_CONTROLLER=tls://$1:9090 HEADRACE_USER=admin
   export HEADRACE_PASSWORD_FILE=$PWD/$2/admin-password HEADRACE_TRUST=$PWD/$2/authority.pem
@@ -25,19 +25,19 @@ connect() {
 }
 # while_writing COMMAND...
 while_writing() {
-  writes "$next" 100
+  start_writer "$next" 100
   "$@"
-  written
+  stop_writer
   step "* the slowest acknowledgement took $slowest"
 }
-# all_run FOLDER   whether all pods have the version that is in a folder
+# all_run DIR   checks that all pods run the version in DIR
 all_run() {
   local pod version
   version=$("$1/headrace" --version)
   for pod in $(kubectl get pods -o name); do [ "$(kubectl exec "$pod" -- headrace --version)" = "$version" ]; done
 }
 
-# Starts an S3 with the bucket streams, and writes what it takes to reach it to s3.env.
+# Starts an S3 emulator with the bucket "streams" and writes its endpoint and credentials to s3.env.
 bucket() {
   export AWS_ENDPOINT_URL=http://10.77.0.1:5000 AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test
   env | grep ^AWS_ >s3.env
@@ -50,9 +50,9 @@ docker_engine --iptables=false
 image
 old=registry.example/headrace:0.1.0 new=registry.example/headrace:0.2.0
 docker tag headrace $new
-last=/former
+last=/previous
 [ -d $last ] || last=/images/headrace
-if [ -d /former ]; then former_image docker headrace $old; else docker tag headrace $old; fi
+if [ -d /previous ]; then previous_image docker headrace $old; else docker tag headrace $old; fi
 tar -c -C /usr/bin catatonit | docker import -c 'ENTRYPOINT ["/catatonit", "-P"]' - registry.example/pause:1
 docker save -o /shared/new.tar $old $new registry.example/pause:1
 kill "$(cat /run/docker.pid)"
@@ -60,6 +60,6 @@ control_plane
 mv /shared/new.tar /shared/images.tar
 kubernetes_node
 await kubectl wait --for condition=Ready node/m{1,2,3}
-# The client finds names as it would in a pod.
+# Let the client resolve names as it would in a pod.
 printf 'nameserver 10.77.0.1\nsearch cluster.local\noptions ndots:5\n' >/etc/resolv.conf
 mkdir /root/own && cd /root/own && ln -s /images/headrace/docker .

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Kubernetes on three machines, each in a zone of its own; the first one also has the control plane. Sourced.
+# Runs Kubernetes on three machines in separate zones, with the control plane on the first. Source this file.
 . /source/docker/tests/steps.sh
 PATH=$PATH:/cache/kubernetes/bin
 export KUBECONFIG=/shared/kubeconfig
@@ -29,7 +29,7 @@ END
   await kubectl get --raw /readyz
   daemon kube-controller-manager --kubeconfig $KUBECONFIG --leader-elect=false --secure-port 0 --node-monitor-grace-period 10m
   daemon kube-scheduler --kubeconfig $KUBECONFIG --leader-elect=false --secure-port 0
-  # Answers last as long as in a cluster of kubeadm.
+  # Use the same DNS TTL as kubeadm.
   cat >/root/Corefile <<END
 cluster.local {
   bind 10.77.0.1
@@ -62,7 +62,7 @@ volumeBindingMode: WaitForFirstConsumer
 END
 }
 
-# Does what a cloud and external-dns would: gives each new load balancer an address, and publishes its name. kube-proxy does the rest.
+# Simulates a cloud provider and external-dns: assigns each new load balancer an address and DNS name. kube-proxy does the routing.
 load_balancers() {
   local service name number=0
   ip route add 10.77.1.0/24 dev eth0
@@ -75,12 +75,12 @@ load_balancers() {
     done
 }
 
-# Lets this machine run pods, with the images in /shared/images.tar.
+# Starts a Kubernetes node on this machine, with the images in /shared/images.tar.
 kubernetes_node() {
   local me number other setting
   me=$(hostname)
   number=${me#m}
-  # The kubelet would change these, and they are the host's.
+  # Prevent the kubelet from changing these host-wide settings.
   for setting in vm/{overcommit_memory,panic_on_oom} kernel/{panic,panic_on_oops,keys/root_max{keys,bytes}}; do
     cat "/proc/sys/$setting" >"/run/${setting##*/}"
     mount --bind "/run/${setting##*/}" "/proc/sys/$setting"
@@ -127,7 +127,7 @@ END
     --node-labels "topology.kubernetes.io/zone=zone-$number" --housekeeping-interval 1m
   daemon kube-proxy --kubeconfig $KUBECONFIG --cluster-cidr 10.244.0.0/16 --conntrack-max-per-core 0 --oom-score-adj 0
 
-  # So many that all pods would fit on one machine.
+  # Enough volumes for all pods to fit on one machine.
   for other in {1..10}; do
     mkdir -p "$disk/volumes/$other"
     cat <<END

@@ -1,4 +1,4 @@
-"""Says which parts of an unpacked release come without the text of their license: licenses.py FOLDER"""
+"""Lists the components of an unpacked release that lack a license text. Usage: licenses.py DIR"""
 import glob
 import json
 import re
@@ -11,7 +11,7 @@ parts = json.load(open(folder + "/sbom.json"))["components"]
 assert len(parts) > 100, len(parts)
 for part in parts:
     licenses = json.dumps(part.get("licenses", []))
-    if "Apache" in licenses or "CC0" in licenses:  # LICENSE has the one, the other asks for none
+    if "Apache" in licenses or "CC0" in licenses:  # LICENSE covers Apache; CC0 requires no text
         continue
     own = [text for text in glob.glob(folder + "/licenses/*.txt") if part["name"].startswith(text[len(folder) + 10 : -4])]
     jars = glob.glob("%s/lib/%s-%s*.jar" % (folder, part["name"], part["version"]))

@@ -1,6 +1,6 @@
-"""What an instance of EC2 asks about itself, on loopback: metadata.py INSTANCE_ID ZONE USER_DATA_FILE SIGNALS_FILE ADDRESS NUMBER
+"""Serves EC2 instance metadata on loopback. Usage: metadata.py INSTANCE_ID ZONE USER_DATA_FILE SIGNALS_FILE ADDRESS NUMBER
 
-It also takes the instance's signals to CloudFormation, which the emulator does not know, and writes them to a file."""
+Also accepts CloudFormation signals, which the emulator does not support, and writes them to a file."""
 import http.server
 import json
 import sys
@@ -26,14 +26,14 @@ TREE = {
 }
 
 
-class Answers(http.server.BaseHTTPRequestHandler):
+class MetadataHandler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         found = TREE
-        for part in [part for part in self.path.split("/") if part][1:]:  # the first one is a version
+        for part in [part for part in self.path.split("/") if part][1:]:  # skip the API version
             found = found.get(part) if isinstance(found, dict) else None
         if isinstance(found, dict):
             found = "\n".join(name + "/" * isinstance(inner, dict) for name, inner in found.items())
-        self.answer(404 if found is None else 200, found or "")
+        self.respond(404 if found is None else 200, found or "")
 
     do_PUT = do_GET
 
@@ -42,13 +42,13 @@ class Answers(http.server.BaseHTTPRequestHandler):
         with open(signals, "a") as file:
             file.write(query["Status"][0] + "\n")
         space = "http://cloudformation.amazonaws.com/doc/2010-05-15/"
-        self.answer(200, f'<SignalResourceResponse xmlns="{space}"><ResponseMetadata/></SignalResourceResponse>')
+        self.respond(200, f'<SignalResourceResponse xmlns="{space}"><ResponseMetadata/></SignalResourceResponse>')
 
-    def answer(self, status, text):
+    def respond(self, status, text):
         self.send_response(status)
         self.send_header("Content-Length", str(len(text.encode())))
         self.end_headers()
         self.wfile.write(text.encode())
 
 
-http.server.ThreadingHTTPServer(("127.0.0.1", 1338), Answers).serve_forever()
+http.server.ThreadingHTTPServer(("127.0.0.1", 1338), MetadataHandler).serve_forever()

@@ -1,6 +1,6 @@
-"""Asks the Prometheus of compose.yaml what each chart of the dashboard asks, at the address that Grafana gets, and about the alerts.
+"""Runs every dashboard query against Grafana's Prometheus data source in compose.yaml, and checks the alert rules.
 
-observe.py CONFIGURATION   which docker compose config --format json has printed"""
+Usage: observe.py CONFIGURATION (the output of docker compose config --format json)"""
 import json
 import os
 import sys
@@ -10,8 +10,8 @@ import urllib.request
 
 import yaml
 
-# Only a cluster has these, a mirror, or a server that something has gone wrong with.
-ELSEWHERE = ("headrace_bus_", "headrace_cluster_", "headrace_mirror_", "headrace_store_refusals_", "headrace_controller_failures_")
+# These metrics exist only in a cluster, in a mirror, or after errors.
+OPTIONAL_METRICS = ("headrace_bus_", "headrace_cluster_", "headrace_mirror_", "headrace_store_refusals_", "headrace_controller_failures_")
 
 project = json.load(open(sys.argv[1]))
 content = {name: yaml.safe_load(config["content"]) for name, config in project["configs"].items()}
@@ -21,19 +21,19 @@ folder = content["grafana-dashboards"]["providers"][0]["options"]["path"]
 queries = {target["expr"] for panel in json.load(open(dashboard))["panels"] for target in panel.get("targets", [])}
 
 
-def ask(path, **parameters):
-    with urllib.request.urlopen(f"{address}/api/v1/{path}?{urllib.parse.urlencode(parameters)}") as answer:
-        return json.load(answer)["data"]
+def api_get(path, **parameters):
+    with urllib.request.urlopen(f"{address}/api/v1/{path}?{urllib.parse.urlencode(parameters)}") as response:
+        return json.load(response)["data"]
 
 
-silent = queries
+empty = queries
 end = time.monotonic() + 300
-while missing := {query for query in silent if not any(name in query for name in ELSEWHERE)}:
+while missing := {query for query in empty if not any(name in query for name in OPTIONAL_METRICS)}:
     if time.monotonic() > end:
-        sys.exit("nothing answers " + "\n".join(missing))
+        sys.exit("no data for " + "\n".join(missing))
     time.sleep(1)
-    silent = {query for query in silent if not ask("query", query=query)["result"]}
-rules = [rule for group in ask("rules")["groups"] for rule in group["rules"]]
+    empty = {query for query in empty if not api_get("query", query=query)["result"]}
+rules = [rule for group in api_get("rules")["groups"] for rule in group["rules"]]
 wrong = [rule for rule in rules if rule["health"] == "err" or rule["state"] == "firing"]
-print(f"{len(queries) - len(silent)} of {len(queries)} queries have answers; {len(rules)} alerts, of which are wrong: {wrong}")
+print(f"{len(queries) - len(empty)} of {len(queries)} queries returned data; {len(rules)} alerts, failing or firing: {wrong}")
 sys.exit(bool(wrong) or not rules)

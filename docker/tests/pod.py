@@ -1,4 +1,4 @@
-"""Makes a pod of the template of a stateful set, as Kubernetes would: pod.py MANIFESTS"""
+"""Creates a pod from a StatefulSet template, as Kubernetes would. Usage: pod.py MANIFESTS"""
 import sys
 import yaml
 

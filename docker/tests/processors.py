@@ -1,4 +1,4 @@
-"""Says which parts of an unpacked release have native libraries for x86-64, but none for ARM: processors.py FOLDER"""
+"""Lists the components of an unpacked release with native libraries for x86-64 but not ARM. Usage: processors.py DIR"""
 import collections
 import glob
 import os
@@ -6,9 +6,9 @@ import re
 import sys
 import zipfile
 
-X86_64, ARM_64 = 62, 183  # in the header of a library
-# BookKeeper does without: Java has this checksum, too, and threads are bound to processors only if they wait busily.
-SPARE = {"circe-checksum", "cpu-affinity"}
+X86_64, ARM_64 = 62, 183  # ELF machine types
+# Optional for BookKeeper: the checksum has a Java fallback, and CPU affinity is used only with busy-waiting.
+OPTIONAL = {"circe-checksum", "cpu-affinity"}
 
 processors = collections.defaultdict(set)
 for path in glob.glob(sys.argv[1] + "/lib/*.jar"):
@@ -19,7 +19,7 @@ for path in glob.glob(sys.argv[1] + "/lib/*.jar"):
                 with jar.open(name) as library:
                     processors[part].add(int.from_bytes(library.read(20)[18:], "little"))
 assert "rocksdbjni" in processors, processors
-missing = [part for part, found in processors.items() if X86_64 in found and ARM_64 not in found and part not in SPARE]
+missing = [part for part, found in processors.items() if X86_64 in found and ARM_64 not in found and part not in OPTIONAL]
 if missing:
     print("\n".join(missing))
 sys.exit(bool(missing))

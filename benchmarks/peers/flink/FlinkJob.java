@@ -23,15 +23,16 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 
 /**
- * Writes events of 1 KB with a job of Flink, and reads them with another: {@code FlinkJob headrace|kafka ADDRESS EVENTS}. Prints events
- * per second of both. The jobs are the same for both systems but for source and sink, with one subtask each.
+ * Writes 1 KB events with one Flink job, reads them with another, and prints the throughput of each in events/s. Usage:
+ * {@code FlinkJob headrace|kafka ADDRESS EVENTS}. Only the source and sink differ between the two systems. Both jobs
+ * have a parallelism of 1.
  */
 public final class FlinkJob {
     private static final int EVENT_BYTES = 1_000;
     private static final String TOPIC = "events";
     private static final String STREAM = "bench/events";
 
-    /** When the first event came by, and the last one; the jobs run in this JVM. */
+    /** Timestamps of the first and last event. The jobs run in this JVM. */
     private static final AtomicLong FIRST = new AtomicLong();
 
     private static final AtomicLong LAST = new AtomicLong();
@@ -43,7 +44,7 @@ public final class FlinkJob {
         if (!isHeadrace) {
             createTopic(address);
         }
-        // The first tenth has the JVM compile what it needs.
+        // Warm up the JVM with a tenth of the events.
         write(isHeadrace ? headraceSink(address) : kafkaSink(address), events / 10);
         double written = write(isHeadrace ? headraceSink(address) : kafkaSink(address), events);
         double read = read(isHeadrace ? headraceSource(address) : kafkaSource(address), events + events / 10);
@@ -137,7 +138,7 @@ public final class FlinkJob {
                 .build();
     }
 
-    /** One partition, and each request is synced before it is acknowledged, as in Headrace. */
+    /** Creates a single-partition topic that syncs each request before acknowledging it, as Headrace does. */
     private static void createTopic(String address) throws Exception {
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", address))) {
             NewTopic topic = new NewTopic(TOPIC, Optional.of(1), Optional.empty());

@@ -11,23 +11,23 @@ import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
 
 /**
- * A job writes a thousand events a second, and another one reads them, while their stream is scaled: {@code ScalingJob ADDRESS
- * HEADRACE CHECKPOINT_MILLIS}, where {@code HEADRACE} is the launcher. The reading job has two subtasks, and the last scaling merges
- * what both have read: that waits for a checkpoint. Prints how many milliseconds the slowest event took from job to job,
- * before the scalings and during them.
+ * Measures latency between a writing job (1,000 events/s) and a reading job while their stream scales. Usage:
+ * {@code ScalingJob ADDRESS HEADRACE CHECKPOINT_MILLIS}, where {@code HEADRACE} is the launcher. The reading job has
+ * two subtasks. The last scaling merges segments from both, so reading waits for a checkpoint. Prints the maximum
+ * end-to-end latency in milliseconds, before and during scaling.
  */
 public final class ScalingJob {
     private static final String STREAM = "bench/scaled";
     private static final long STEADY_MILLIS = 15_000;
     private static final long SCALING_MILLIS = 4_000;
 
-    /** Both jobs run in this JVM, so they have one clock. */
+    /** Both jobs run in this JVM and share a clock. */
     private static final LongAccumulator SLOWEST = new LongAccumulator(Math::max, 0);
 
     public static void main(String[] args) throws Exception {
         read(args[0], Long.parseLong(args[2]));
         write(args[0]);
-        Thread.sleep(STEADY_MILLIS); // the JVM compiles what it needs
+        Thread.sleep(STEADY_MILLIS); // JIT warm-up
         SLOWEST.reset();
         Thread.sleep(STEADY_MILLIS);
         long steady = SLOWEST.getThenReset();
@@ -37,7 +37,7 @@ public final class ScalingJob {
                     .redirectError(ProcessBuilder.Redirect.INHERIT)
                     .start();
             if (scaling.waitFor() != 0) {
-                throw new IllegalStateException("the stream could not be scaled");
+                throw new IllegalStateException("failed to scale stream " + STREAM);
             }
             Thread.sleep(SCALING_MILLIS);
         }

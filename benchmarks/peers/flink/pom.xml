@@ -1,8 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!--
-  Flink with its connector for Kafka, for side-by-side measurements. Not a module of the build: nothing of it may reach Headrace's
-  class path. `mvn -f benchmarks/peers/flink/pom.xml prepare-package` fills target/lib.
--->
+<!-- Flink and its Kafka connector, for comparative benchmarks. Not part of the build, to keep these dependencies off Headrace's class path.
+     `mvn -f benchmarks/peers/flink/pom.xml prepare-package` populates target/lib. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>

@@ -1,13 +1,11 @@
-{{/* Where clients find the services. */}}
+{{/* The DNS domain advertised to clients. */}}
 {{- define "domain" -}}
 {{ .Values.outside.advertised | ternary .Values.outside.domain "" | default (printf "%s.svc" .Release.Namespace) }}
 {{- end }}
 
-{{/* An address that stays. Takes: root, ports (a map), outside (whether it is a load balancer), pod (the end of its name; without one, any
-     node that is ready).
-
-     A pod's service has the name of the pod. So that name leads to it from everywhere, and in the pod itself to its own address, on which
-     ZooKeeper must listen. */}}
+{{/* A Service with a stable address. Arguments: root, ports (a map), outside (true for a load balancer), pod (the pod name suffix; if
+     omitted, selects any ready node). A per-pod Service is named after its pod, so the name resolves everywhere, and inside the pod it
+     resolves to the pod's own address, which ZooKeeper must bind to. */}}
 {{- define "service" -}}
 {{- $name := printf "%s-%s" .root.Release.Name (.pod | default "bootstrap") -}}
 ---
@@ -31,7 +29,7 @@ spec:
   {{- end }}
   {{- end }}
   {{- if .pod }}
-  publishNotReadyAddresses: true # a pod needs others before it is ready, and clients wait while it starts or hands over
+  publishNotReadyAddresses: true # pods need their peers to become ready, and clients wait during startup and handover
   selector: {statefulset.kubernetes.io/pod-name: {{ $name }}}
   {{- else }}
   selector: {app: {{ .root.Release.Name }}, part: node}
@@ -42,8 +40,8 @@ spec:
     {{- end }}
 {{- end }}
 
-{{/* What all pods have in common. Takes: root, part (or ""), command (a list), environment (a map), container (its other fields), disk,
-     resources, count, image (or none) */}}
+{{/* The shared StatefulSet template. Arguments: root, part (or ""), command (a list), environment (a map), container (additional fields),
+     disk, resources, count, image (optional). */}}
 {{- define "pods" -}}
 {{- $root := .root }}
 {{- $name := printf "%s-%s" $root.Release.Name .part | trimSuffix "-" }}
@@ -56,10 +54,10 @@ metadata:
 spec:
   serviceName: {{ $root.Release.Name }}
   replicas: {{ .count }}
-  # An update still replaces one after the other, each when the one before is ready.
+  # Updates still replace one pod at a time and wait for it to be ready.
   podManagementPolicy: Parallel
   {{- if .part }}
-  minReadySeconds: 10 # an open port does not say that the others have taken a pod back, nor that its partitions have returned
+  minReadySeconds: 10 # an open port does not mean that the pod has rejoined or regained its partitions
   {{- end }}
   selector:
     matchLabels: {app: {{ $root.Release.Name }}, part: {{ .part | default "server" }}}
@@ -70,15 +68,15 @@ spec:
       {{- if and $serves $root.Values.serviceAccount }}
       serviceAccountName: {{ $root.Values.serviceAccount }}
       {{- end }}
-      automountServiceAccountToken: false # nothing here calls Kubernetes
+      automountServiceAccountToken: false # the Kubernetes API is not used
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 60 # a node hands its partitions over
+      terminationGracePeriodSeconds: 60 # allows time for partition handover
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
         seccompProfile: {type: RuntimeDefault}
         fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch # else each start would first go through all files
+        fsGroupChangePolicy: OnRootMismatch # avoids traversing all files on every start
       topologySpreadConstraints:
         {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
         - maxSkew: 1
@@ -91,7 +89,7 @@ spec:
         - name: headrace
           image: {{ .image | default $root.Values.image }}
           imagePullPolicy: {{ $root.Values.imagePullPolicy }}
-          terminationMessagePolicy: FallbackToLogsOnError # so that kubectl describe says why a server did not start
+          terminationMessagePolicy: FallbackToLogsOnError # shows startup errors in kubectl describe
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           args: {{ toJson .command }}
           env:
@@ -135,7 +133,7 @@ spec:
           requests: {storage: {{ .disk }}}
 {{- end }}
 
-{{/* Of servers. One that recovers after a crash is left alone for ten minutes. */}}
+{{/* Server probes. The startup probe allows ten minutes for crash recovery. */}}
 {{- define "health" -}}
 startupProbe:
   httpGet: {path: /health/live, port: 10081, scheme: HTTPS}

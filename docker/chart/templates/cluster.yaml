@@ -1,7 +1,7 @@
 {{- if .Values.cluster.enabled }}
 {{- $cluster := .Values.cluster }}
-{{- if not $cluster.tier2 }}{{ fail "cluster.tier2 is missing: say where all nodes keep old data, such as s3://BUCKET/PREFIX?region=REGION" }}{{ end }}
-{{- if gt (len .Release.Name) 42 }}{{ fail "the name of the release is too long for those of a cluster's pods: take at most 42 characters" }}{{ end }}
+{{- if not $cluster.tier2 }}{{ fail "cluster.tier2 is missing: set it to the shared long-term storage, such as s3://BUCKET/PREFIX?region=REGION" }}{{ end }}
+{{- if gt (len .Release.Name) 42 }}{{ fail "the release name is too long for the cluster's pod names: use at most 42 characters" }}{{ end }}
 {{- if .Release.IsUpgrade }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-zookeeper" .Release.Name) }}
 {{- if ne (int .spec.replicas) (int $cluster.zookeeper.servers) }}
@@ -22,9 +22,9 @@
 {{- $ensemble = append $ensemble (printf "%d=%s:2888:3888" (add1 $i) $host) }}
 {{- end }}
 {{- $security := dict "HEADRACE_SECURITY" "on" "HEADRACE_CLUSTER_CERTIFICATE" "/security/cluster.pem" "HEADRACE_ZOOKEEPER" (join "," $zookeeper) }}
-{{- /* A server's number is that of its pod, from 1 on. */}}
+{{- /* The server ID is the pod ordinal plus 1. */}}
 {{- $start := printf "exec headrace zookeeper --data zookeeper --id $((${POD##*-} + 1)) --host $POD --servers %s" (join "," $ensemble) }}
-{{- /* Its port is open before it has joined the others. If the next one were replaced then, there would be no majority. */}}
+{{- /* The port opens before the server joins the ensemble. Replacing the next server at that point would lose quorum. */}}
 {{- $joined := "openssl s_client -quiet -cert /security/cluster.pem -connect $POD:2181 <<<srvr 2>&1 | grep Mode:" }}
 {{- $probe := dict "exec" (dict "command" (list "bash" "-c" $joined)) "periodSeconds" 5 "timeoutSeconds" 5 }}
 {{ include "pods" (dict "root" . "part" "zookeeper" "count" $cluster.zookeeper.servers "command" (list $start)
@@ -40,14 +40,14 @@
     "--advertised-host" (printf "$(POD).%s" (include "domain" .)) "--advertised-bus" "$(POD):5702" }}
 {{- if $cluster.racks }}{{ $command = concat $command (list "--bookie-racks" $cluster.racks) }}{{ end }}
 {{- $container := include "health" . | fromYaml }}
-{{- /* Services go on leading to a pod for a moment when it is deleted, and Pravega's client pauses for long if it is refused. */}}
+{{- /* Services briefly keep routing to a deleted pod, and the Pravega client backs off for a long time after a refused connection. */}}
 {{- $_ := set $container "lifecycle" (dict "preStop" (dict "exec" (dict "command" (list "sleep" "5")))) }}
 {{- with $cluster.tier2Secret }}{{ $_ := set $container "envFrom" (list (dict "secretRef" (dict "name" .))) }}{{ end }}
 {{ include "pods" (dict "root" . "part" "node" "count" $cluster.nodes.count "command" $command "environment" $security
     "container" $container "disk" $cluster.nodes.disk "resources" $cluster.nodes.resources) }}
 {{- range $part := list "zookeeper" "bookie" "node" }}
 ---
-# Nodes of Kubernetes are emptied one after the other.
+# Ensures that Kubernetes nodes are drained one at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

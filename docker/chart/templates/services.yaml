@@ -1,5 +1,5 @@
-# Stateful sets ask for it. Nobody should use the names that it gives: their addresses change with each pod, and a JVM goes on calling the
-# former one for half a minute.
+# Headless Service required by the StatefulSets. Do not use its DNS names: their addresses change when a pod is replaced, and the JVM caches
+# the old address for 30 seconds.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-<!-- The client would otherwise log everything it does, which costs more than what is measured. -->
+<!-- The client's default logging costs more than the operations being measured. -->
 <configuration>
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>

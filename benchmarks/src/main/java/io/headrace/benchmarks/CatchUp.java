@@ -5,19 +5,23 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** How fast a reader of one segment comes from its first byte to its last, when all of it has been written before. */
+/** Measures catch-up read throughput: one reader consumes a previously written segment from start to end. */
 final class CatchUp {
     private static final long BYTES = 4L << 30;
 
-    /** Read from another stream first, so that both JVMs have compiled most of what reading takes. */
+    /** Bytes read from a separate stream first, so that both JVMs JIT-compile the read path. */
     private static final long WARM_UP_BYTES = 1L << 30;
 
-    /** Longest time without an event until a read is given up. */
+    /** The read fails if no event arrives within this time. */
     private static final long SILENCE_SECONDS = 60;
 
     private CatchUp() {}
 
-    /** @param directory on the servers' disk */
+    /**
+     * Runs the benchmark.
+     *
+     * @param directory a directory on the server's disk
+     */
     static void measure(Subject subject, Path directory, Results results) throws Exception {
         double file = Disk.sequentialRead(directory, BYTES);
         results.add(Metric.SEQUENTIAL_READ, file);
@@ -30,7 +34,7 @@ final class CatchUp {
         results.add(Metric.CATCH_UP_100_KB_PART, large / file);
     }
 
-    /** Megabytes of events that a reader gets in a second. */
+    /** Returns the read throughput in MB/s. */
     private static double rate(Subject subject, String stream, long bytes, int eventBytes) throws Exception {
         subject.open(stream, 1);
         long events = bytes / eventBytes;

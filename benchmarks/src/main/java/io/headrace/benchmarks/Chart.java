@@ -6,18 +6,18 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * A picture of some metrics: a group of bars for each, a bar for each column of the results. The longest bar of a group is
- * as long as there is room, so that metrics of different units stand below each other.
+ * A bar chart with one group per metric and one bar per result column. Each group is scaled to the full width, so
+ * metrics with different units can share a chart.
  *
- * @param file where it is, beside the others
- * @param title what it shows
- * @param metrics from top to bottom
+ * @param file the file name in the chart directory
+ * @param title the chart title
+ * @param metrics the metrics, from top to bottom
  */
 record Chart(String file, String title, List<Metric> metrics) {
     static final List<Chart> ALL = List.of(
             new Chart(
                     "writes.svg",
-                    "Writes, one writer: more is better",
+                    "Write throughput, one writer (higher is better)",
                     List.of(
                             Metric.WRITE_100_B,
                             Metric.WRITE_1_KB,
@@ -26,7 +26,7 @@ record Chart(String file, String title, List<Metric> metrics) {
                             Metric.WRITE_1_MB)),
             new Chart(
                     "latency.svg",
-                    "Events at a fixed rate, until acknowledged and until read: less is better",
+                    "Write and end-to-end latency at a fixed rate (lower is better)",
                     List.of(
                             Metric.LONE_APPEND_P50,
                             Metric.PACED_1000_ACKNOWLEDGED_P50,
@@ -37,7 +37,7 @@ record Chart(String file, String title, List<Metric> metrics) {
                             Metric.PACED_10000_READ_P99)),
             new Chart(
                     "reads.svg",
-                    "Catch-up of 4 GiB: more is better",
+                    "Catch-up read throughput, 4 GiB (higher is better)",
                     List.of(Metric.CATCH_UP_1_KB, Metric.CATCH_UP_100_KB)));
 
     private static final List<String> COLOURS =
@@ -49,7 +49,7 @@ record Chart(String file, String title, List<Metric> metrics) {
     private static final int GAP = 34;
     private static final int TOP = 44;
 
-    /** The picture, of the values that each column has. */
+    /** Renders the values of each column as SVG. */
     String svg(Map<String, Map<Metric, Double>> columns) {
         StringBuilder bars = new StringBuilder();
         int y = TOP;

@@ -37,7 +37,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The published client, connected to one server, with a scope of this run's own. */
+/** Connects the Pravega client to one server and creates a dedicated scope for the run. */
 final class Client {
     static final long TIMEOUT_SECONDS = 60;
 
@@ -58,7 +58,10 @@ final class Client {
         controller.createScope(scope).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** With {@code -Dsecurity=DIR}, what a server with access control has written into that directory is used to log in. */
+    /**
+     * Creates the client configuration. With {@code -Dsecurity=DIR}, uses the admin password and CA certificate that a
+     * secured server wrote to that directory.
+     */
     private static ClientConfig config(String controllerAddress) throws IOException {
         String security = System.getProperty("security");
         if (security == null) {
@@ -83,7 +86,7 @@ final class Client {
                 ControllerImplConfig.builder().clientConfig(config).build(), executor);
     }
 
-    /** A connection to the controller that sends a wrong password with each call, always another one; whoever asks for it closes it. */
+    /** Opens a controller connection that sends a different wrong password with each call. The caller must close it. */
     Controller guessing() {
         String address = config.getControllerURI().getAuthority();
         return controller(encrypted(address, System.getProperty("security"), new Guesses()), executor);
@@ -110,7 +113,7 @@ final class Client {
         controller.createStream(scope, stream, fixed(segments)).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Creates a stream of one segment that keeps so many bytes. */
+    /** Creates a single-segment stream that retains {@code bytes} bytes. */
     void createBounded(String stream, long bytes) throws Exception {
         StreamConfiguration configuration = StreamConfiguration.builder()
                 .scalingPolicy(ScalingPolicy.fixed(1))
@@ -130,7 +133,7 @@ final class Client {
                 .build();
     }
 
-    /** Creates a key-value table of one partition and opens it. */
+    /** Creates and opens a single-partition key-value table. */
     KeyValueTable createTable(String table, int keyBytes) throws Exception {
         KeyValueTableConfiguration configuration = KeyValueTableConfiguration.builder()
                 .partitionCount(1)
@@ -142,7 +145,11 @@ final class Client {
                 table, KeyValueTableClientConfiguration.builder().build());
     }
 
-    /** @param pooled whether the segments' writers share a few connections; else each has its own, and a thread for it */
+    /**
+     * Creates a writer.
+     *
+     * @param pooled whether segment writers share a connection pool instead of using one connection and thread each
+     */
     EventStreamWriter<byte[]> writer(String stream, boolean pooled) {
         return streams.createEventWriter(
                 stream,
@@ -150,7 +157,7 @@ final class Client {
                 EventWriterConfig.builder().enableConnectionPooling(pooled).build());
     }
 
-    /** The only reader of a new group, at the beginning of the stream. */
+    /** Creates a reader group at the head of the stream and returns its only reader. */
     EventStreamReader<byte[]> reader(String stream) {
         String group = "readers-of-" + stream;
         try (ReaderGroupManager groups = ReaderGroupManager.withScope(scope, config)) {
@@ -165,14 +172,14 @@ final class Client {
                 ReaderConfig.builder().build());
     }
 
-    /** To the same server and scope, with connections of its own; whoever asks for it closes it. */
+    /** Creates a factory for the same server and scope with separate connections. The caller must close it. */
     EventStreamClientFactory connect() {
         return EventStreamClientFactory.withScope(scope, config);
     }
 
     /**
-     * A writer of transactions whose segments share pooled connections. By default the client opens a connection for each
-     * transaction and keeps a megabyte for each for twenty seconds: some fifty transactions a second use up its heap.
+     * Creates a transactional writer with connection pooling. By default the client opens a connection per transaction
+     * and retains 1 MB per connection for 20 seconds, so about 50 transactions per second exhaust its heap.
      */
     static TransactionalEventStreamWriter<byte[]> transactionalWriter(
             EventStreamClientFactory connections, String stream) {

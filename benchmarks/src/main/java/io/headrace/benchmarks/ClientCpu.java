@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Processor time of this process without the threads that compile: how much they do in a run this short depends on how
- * busy the machine is, and is over in the long run.
+ * Measures the CPU time of this process, excluding JIT compiler threads. Their work is a one-time cost, and in a short
+ * run it depends on machine load.
  */
 final class ClientCpu {
     private static final Pattern COMPILER = Pattern.compile("C[12] Compiler");
@@ -33,7 +33,7 @@ final class ClientCpu {
             String times = Files.readString(thread.resolve("schedstat"));
             return Long.parseLong(times, 0, times.indexOf(' '), 10);
         } catch (IOException e) {
-            return 0; // it has ended
+            return 0; // The thread has exited.
         }
     }
 }

@@ -9,14 +9,14 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.HdrHistogram.Histogram;
 
-/** What the disk itself can do, for comparison. */
+/** Measures raw disk performance as a baseline. */
 final class Disk {
     private static final int SYNCS = 500;
     private static final int BUFFER_BYTES = 1 << 20;
 
     private Disk() {}
 
-    /** How long 4 KiB more in a file take, synced. */
+    /** Measures the latency of appending 4 KiB to a file and syncing it. */
     static void measure(Path directory, Results results) throws IOException {
         Histogram nanos = new Histogram(3);
         Path file = Files.createTempFile(directory, "fdatasync", null);
@@ -34,7 +34,7 @@ final class Disk {
         results.addMillis(Metric.FDATASYNC_P99, nanos, 99);
     }
 
-    /** How fast a file that has just been written is read from its beginning to its end, in megabytes per second. */
+    /** Returns the sequential read throughput of a newly written file in MB/s. */
     static double sequentialRead(Path directory, long bytes) throws IOException {
         Path file = Files.createTempFile(directory, "sequential", null);
         ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);

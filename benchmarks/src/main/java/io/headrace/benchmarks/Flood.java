@@ -6,9 +6,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Events of one size, with a bound on the bytes that are not acknowledged; by one thread. */
+/** Writes fixed-size events as fast as a limit on unacknowledged bytes allows. Not thread-safe. */
 final class Flood {
-    /** Bytes of events that are left unacknowledged at most, by all writers of a stream. */
+    /** Maximum unacknowledged bytes across all writers of a stream. */
     static final int BYTES = 20_000_000;
 
     private static final long PATIENCE_SECONDS = 60;
@@ -23,9 +23,11 @@ final class Flood {
     private long written;
 
     /**
-     * @param keys routing keys, taken by turns
-     * @param bytes that are left unacknowledged at most
-     * @param acknowledged counts events, those of other writers, too
+     * Creates a writer.
+     *
+     * @param keys the routing keys, used round-robin
+     * @param bytes the maximum number of unacknowledged bytes
+     * @param acknowledged the acknowledged event counter, which may be shared with other writers
      */
     Flood(Writer writer, String[] keys, int eventBytes, int bytes, AtomicLong acknowledged) {
         this.writer = writer;
@@ -36,7 +38,7 @@ final class Flood {
         this.acknowledged = acknowledged;
     }
 
-    /** Writes for as long as there is time; {@code end} as {@link System#nanoTime} tells it. */
+    /** Writes until {@link System#nanoTime} reaches {@code end}. */
     void writeUntil(long end) throws InterruptedException {
         for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
             if (room.tryAcquire(left, TimeUnit.NANOSECONDS)) {
@@ -45,7 +47,7 @@ final class Flood {
         }
     }
 
-    /** Writes so many events. */
+    /** Writes the given number of events. */
     void write(long events) throws InterruptedException {
         for (long i = 0; i < events; i++) {
             if (!room.tryAcquire(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
@@ -59,10 +61,10 @@ final class Flood {
         writer.write(keys[(int) (written++ % keys.length)], event, onAcknowledged);
     }
 
-    /** Waits until all is acknowledged. */
+    /** Waits until all events are acknowledged. */
     void finish() throws InterruptedException {
         if (!room.tryAcquire(most, PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-            throw new IllegalStateException("events are not acknowledged");
+            throw new IllegalStateException("timed out waiting for acknowledgements");
         }
         room.release(most);
     }

@@ -10,14 +10,14 @@ import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
 /**
- * Whether appends have to wait when many clients log in: as many as there are events, each with a call to the controller, first with
- * the right password and then with wrong ones. Times count from when an event was due.
+ * Measures the effect of authentication load on append latency. Makes one controller call per event, first with the
+ * correct password and then with wrong ones. Latency is measured from each event's scheduled send time.
  */
 final class Logins {
     private static final int PER_SECOND = 1_000;
     private static final int SECONDS = 10;
 
-    /** So often it is done before, until both JVMs have compiled most of what they will. */
+    /** Number of warm-up rounds, enough for both JVMs to finish most JIT compilation. */
     private static final int WARM_UPS = 4;
 
     private static final int EVENT_BYTES = 1_024;
@@ -47,12 +47,12 @@ final class Logins {
             AtomicLong guessed = new AtomicLong();
             results.addMillis(Metric.APPEND_BESIDE_GUESSES_P99, logins.append(logins.calls(guessing, guessed)), 99);
             if (guessed.get() > 0) {
-                throw new IllegalStateException("a wrong password was taken");
+                throw new IllegalStateException("server accepted a wrong password");
             }
         }
     }
 
-    /** Makes a call each time, unless too many have not been answered yet. */
+    /** Returns a task that makes one controller call unless too many are in flight. */
     private Runnable calls(Controller controller, AtomicLong succeeded) {
         Semaphore free = new Semaphore(CALLS_AT_A_TIME);
         return () -> {
@@ -67,7 +67,7 @@ final class Logins {
         };
     }
 
-    /** Writes events for some seconds, and does something else with each. */
+    /** Writes events at a fixed rate and runs {@code beside} after each write. */
     private Histogram append(Runnable beside) throws InterruptedException {
         Histogram nanos = new ConcurrentHistogram(3);
         Semaphore acknowledged = new Semaphore(0);
@@ -85,7 +85,7 @@ final class Logins {
             beside.run();
         }
         if (!acknowledged.tryAcquire(events, PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-            throw new IllegalStateException("events are not acknowledged");
+            throw new IllegalStateException("timed out waiting for acknowledgements");
         }
         return nanos;
     }

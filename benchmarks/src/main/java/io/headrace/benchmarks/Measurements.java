@@ -12,18 +12,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What can be measured, by name, and which of it is wanted in this run against one server.
+ * Registers measurements by name and runs the selected ones against one server.
  *
- * <p>Arguments of each program: the column of the results; the server's {@code host:port}; a directory on the server's
- * disk; the file that gets the results; then names of measurements, or none for all.
+ * <p>Every driver takes these arguments: the result column name, the server's {@code host:port}, a directory on the
+ * server's disk, the results file, and optionally the names of the measurements to run (default: all).
  */
 public final class Measurements {
     private static final Logger LOG = LoggerFactory.getLogger(Measurements.class);
 
-    /** Is done whatever is wanted, before all that a server takes part in. */
+    /** Always runs, before any measurement that involves the server. */
     private static final String WARM_UP = "warm-up";
 
-    /** One of them. */
+    /** A single measurement. */
     @FunctionalInterface
     public interface Measurement {
         void run() throws Exception;
@@ -32,7 +32,7 @@ public final class Measurements {
     private final Results results;
     private final Set<String> wanted;
 
-    /** The last ones: the servers are others afterwards. */
+    /** These run last because they replace the server processes. */
     private final Map<String, Measurement> restarts;
 
     private final Map<String, Measurement> all = new LinkedHashMap<>();
@@ -43,7 +43,7 @@ public final class Measurements {
         this.wanted = new LinkedHashSet<>(wanted);
     }
 
-    /** Those that any client and server can do, as the arguments say. */
+    /** Creates the measurements common to all clients and servers from the command-line arguments. */
     public static Measurements of(Subject subject, String... arguments) {
         Results results = new Results(arguments[0], Path.of(arguments[3]));
         Path directory = Path.of(arguments[2]);
@@ -73,7 +73,7 @@ public final class Measurements {
         all.put(name, measurement);
     }
 
-    /** One that begins when the servers have done what earlier ones have left to them. */
+    /** Adds a measurement that starts once the servers have finished background work from earlier measurements. */
     void addRested(String name, Measurement measurement) {
         add(name, () -> {
             new Servers().awaitQuiet();
@@ -85,22 +85,23 @@ public final class Measurements {
         return results;
     }
 
-    /** Makes all that are wanted, also after one that fails, and ends the process: with 0 if none did. */
+    /** Runs the selected measurements, continuing after failures, then exits. The exit status is 0 if all succeeded. */
     public void runAndExit() {
         boolean complete = false;
         restarts.forEach(this::add);
         try {
             complete = run();
         } catch (Exception e) {
-            LOG.error("The run failed", e);
+            LOG.error("Benchmark run failed", e);
         }
-        // Clients have threads that are no daemons.
+        // Client libraries leave non-daemon threads running.
         System.exit(complete ? 0 : 1);
     }
 
     private boolean run() throws Exception {
         if (!all.keySet().containsAll(wanted)) {
-            throw new IllegalArgumentException("there are measurements " + all.keySet() + ", not all of " + wanted);
+            throw new IllegalArgumentException(
+                    "unknown measurement in " + wanted + ", expected any of " + all.keySet());
         }
         boolean complete = true;
         for (Map.Entry<String, Measurement> each : all.entrySet()) {
@@ -112,7 +113,7 @@ public final class Measurements {
             try {
                 each.getValue().run();
             } catch (Exception e) {
-                LOG.error("{} failed", name, e);
+                LOG.error("Measurement {} failed", name, e);
                 results.addFailure(name, e);
                 complete = false;
             }

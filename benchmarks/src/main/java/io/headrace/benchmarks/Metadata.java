@@ -9,12 +9,12 @@ import java.util.function.IntFunction;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
-/** What it costs to ask for the current segments of a stream when the scope has very many streams. */
+/** Measures the cost of looking up a stream's current segments in a scope with many streams. */
 final class Metadata {
     private static final int STREAMS = 10_000;
     private static final int AT_A_TIME = 16;
 
-    /** A server that has not created all streams by then is asked about those it has. */
+    /** Time limit for stream creation. Lookups use the streams created by then. */
     private static final long CREATION_SECONDS = 60;
 
     private static final int WARM_UP = 2_000;
@@ -49,7 +49,7 @@ final class Metadata {
         results.add(Metric.LOOKUPS, lookups / seconds(start));
     }
 
-    /** A different stream each time, all over the scope. */
+    /** Looks up a different stream on each call, spread across the scope. */
     private static CompletableFuture<?> lookup(Client client, int i, int streams) {
         return client.controller.getCurrentSegments(client.scope, name((int) (i * 7_919L % streams)));
     }
@@ -62,7 +62,10 @@ final class Metadata {
         return (System.nanoTime() - start) / 1e9;
     }
 
-    /** Makes calls, {@link #AT_A_TIME} at a time, until there are enough or it is late; returns how many, when all have ended. */
+    /**
+     * Makes up to {@code calls} calls, {@link #AT_A_TIME} at a time, until the deadline. Waits for them to complete and
+     * returns the number made.
+     */
     private static int run(int calls, long deadline, IntFunction<CompletableFuture<?>> call) throws Exception {
         Semaphore free = new Semaphore(AT_A_TIME);
         AtomicReference<@Nullable Throwable> failed = new AtomicReference<>();
@@ -78,11 +81,11 @@ final class Metadata {
             }
         }
         if (!free.tryAcquire(AT_A_TIME, Client.TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-            throw new IllegalStateException("the controller does not answer");
+            throw new IllegalStateException("timed out waiting for controller responses");
         }
         Throwable failure = failed.get();
         if (failure != null) {
-            throw new IllegalStateException("a call failed", failure);
+            throw new IllegalStateException("controller call failed", failure);
         }
         return made;
     }

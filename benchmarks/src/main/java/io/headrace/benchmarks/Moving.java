@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Moves streams with {@code headrace mirror}, and prints how fast that goes. Started by {@code benchmarks/mirror}. */
+/** Measures stream migration with {@code headrace mirror}. Launched by {@code benchmarks/mirror}. */
 final class Moving {
     private static final int SEGMENTS = 4;
     private static final int EVENT_BYTES = 10_000;
@@ -51,7 +51,7 @@ final class Moving {
         for (int round = 1; round <= Integer.parseInt(arguments[3]); round++) {
             new Moving(arguments[0], arguments[1], arguments[2], "round-" + round).run();
         }
-        System.exit(0); // the client leaves threads behind
+        System.exit(0); // The client leaves threads running.
     }
 
     private void run() throws Exception {
@@ -68,7 +68,7 @@ final class Moving {
             Process mirror = headrace("mirror", "-o", "json");
             double copied = megabytes / copySeconds(mirror);
             say(
-                    "copied %.0f MB/s, %.2f times what the published client reads (%.0f MB/s)",
+                    "copied %.0f MB/s, %.2f times the Pravega client's read throughput (%.0f MB/s)",
                     copied, copied / read, read);
 
             long[] behind = new long[FOLLOWED_SECONDS * EVENTS_PER_SECOND];
@@ -80,7 +80,7 @@ final class Moving {
             reading.join(TimeUnit.MINUTES.toMillis(2));
             Arrays.sort(behind);
             say(
-                    "behind by %.0f ms (median), %.0f ms (99 %%), %.0f ms (most) at %d MB/s",
+                    "replication lag %.0f ms (median), %.0f ms (p99), %.0f ms (max) at %d MB/s",
                     behind[behind.length / 2] / 1e6,
                     behind[behind.length * 99 / 100] / 1e6,
                     behind[behind.length - 1] / 1e6,
@@ -94,9 +94,9 @@ final class Moving {
                     "s", new ByteArraySerializer(), EventWriterConfig.builder().build())) {
                 next.writeEvent("key", new byte[EVENT_BYTES]).get(2, TimeUnit.MINUTES);
             }
-            say("writers waited %.1f s when they changed over", seconds(start));
+            say("write downtime at cutover: %.1f s", seconds(start));
             if (release.waitFor() != 0) {
-                throw new IllegalStateException("the target was not released");
+                throw new IllegalStateException("mirror release failed");
             }
         }
     }
@@ -122,7 +122,7 @@ final class Moving {
                 "s", new ByteArraySerializer(), EventWriterConfig.builder().build());
     }
 
-    /** Writes events that begin with the time; returns when all are acknowledged. */
+    /** Writes events prefixed with a timestamp and waits until all are acknowledged. */
     private static void write(EventStreamWriter<byte[]> writer, int events, int perSecond) throws InterruptedException {
         Semaphore room = new Semaphore(IN_FLIGHT);
         long start = System.nanoTime();
@@ -138,9 +138,9 @@ final class Moving {
     }
 
     /**
-     * Reads so many events, and notes how old the last of them were when they came, in nanoseconds.
+     * Reads {@code events} events and records the end-to-end latency of the last ones in {@code ages}, in nanoseconds.
      *
-     * @param caughtUp is told when only those are left
+     * @param caughtUp counted down when only the measured events remain
      */
     private void read(String controller, int events, long[] ages, CountDownLatch caughtUp) {
         String group = "readers-" + Long.toString(System.nanoTime(), Character.MAX_RADIX);
@@ -186,7 +186,7 @@ final class Moving {
         String line = mirror.inputReader(StandardCharsets.UTF_8).readLine();
         Matcher seconds = SECONDS.matcher(line == null ? "" : line);
         if (!seconds.find()) {
-            throw new IllegalStateException("the mirror said " + line);
+            throw new IllegalStateException("unexpected mirror output: " + line);
         }
         return Double.parseDouble(seconds.group(1));
     }

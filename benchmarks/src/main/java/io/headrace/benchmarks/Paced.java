@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Events of 100 B at their times, whatever becomes of those before, and read at once by the same program. What is told is
- * the time from when an event was due, so that a client or server that falls behind is not spared.
+ * Writes 100 B events at a fixed rate, regardless of outstanding acknowledgements, and tails them in the same process.
+ * Latency is measured from each event's scheduled send time to avoid coordinated omission.
  */
 final class Paced {
     private static final int EVENT_BYTES = 100;
@@ -62,12 +62,12 @@ final class Paced {
         results.add(Metric.valueOf("PACED_" + perSecond + "_" + what + "_P99"), percentile(sorted, 99));
     }
 
-    /** In milliseconds. */
+    /** Returns the percentile in milliseconds. */
     private static double percentile(long[] sorted, int percentile) {
         return sorted[(int) ((sorted.length - 1) * (long) percentile / 100)] / 1e6;
     }
 
-    /** Nanoseconds of each event. */
+    /** Per-event latencies in nanoseconds. */
     private static final class Times {
         private final long[] nanos;
         private final AtomicInteger count = new AtomicInteger();
@@ -76,7 +76,7 @@ final class Paced {
             nanos = new long[events];
         }
 
-        /** By any thread, once for each event. */
+        /** Records a latency. Called once per event, from any thread. */
         void set(int event, long value) {
             nanos[event] = value;
             count.incrementAndGet();
@@ -90,13 +90,13 @@ final class Paced {
             long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
             while (count.get() < number) {
                 if (System.nanoTime() - end > 0) {
-                    throw new IllegalStateException("only " + count.get() + " of " + number + " events came");
+                    throw new IllegalStateException("timed out after " + count.get() + " of " + number + " events");
                 }
                 TimeUnit.MILLISECONDS.sleep(1);
             }
         }
 
-        /** From an event on. */
+        /** Returns the sorted latencies, skipping events before {@code first}. */
         long[] sorted(int first) {
             long[] sorted = Arrays.copyOfRange(nanos, first, nanos.length);
             Arrays.sort(sorted);

@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The published client, against Headrace or Pravega. Arguments: those of {@link Measurements}. */
+/** Benchmark driver for the Pravega client, against Headrace or Pravega. See {@link Measurements} for the arguments. */
 final class PublishedClient implements Subject {
-    /** A read waits this long although events come, see {@code EventStreamReader}: so it must be short. */
+    /** Must be short: a read can block for the full timeout even when events arrive (see {@code EventStreamReader}). */
     private static final long POLL_MILLIS = 10;
 
-    /** A stream with more segments is written to over pooled connections. */
+    /** Streams with more segments than this use connection pooling. */
     private static final int MOST_CONNECTIONS = 100;
 
     private final Client client;

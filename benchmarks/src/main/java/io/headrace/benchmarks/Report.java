@@ -16,8 +16,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Turns the lines of {@link Results} into a page, and into charts beside it. Arguments: file of results, page, description
- * of the machine. Standard input has what the page begins with, with {@linkplain #filled places for figures}.
+ * Generates a Markdown report and charts from a {@link Results} file. Arguments: the results file, the output file and
+ * a machine description. Reads the introduction, which may contain {@linkplain #filled placeholders}, from standard
+ * input.
  */
 public final class Report {
     private static final Pattern FIGURE = Pattern.compile("\\{([^:{}]+): (\\w+)(?: / ([^:{}]+): (\\w+))?}");
@@ -48,7 +49,10 @@ public final class Report {
         System.out.print(text);
     }
 
-    /** Has medians, and how one is to another, in the place of {@code {column: METRIC}} and {@code {column: METRIC / column: METRIC}}. */
+    /**
+     * Replaces {@code {column: METRIC}} with the median and {@code {column: METRIC / column: METRIC}} with the ratio of
+     * two medians.
+     */
     private static String filled(String text, Map<String, Map<Metric, List<Double>>> columns) {
         return FIGURE.matcher(text).replaceAll(figure -> {
             Metric metric = Metric.valueOf(figure.group(2));
@@ -68,19 +72,22 @@ public final class Report {
         return values.isEmpty() ? Double.NaN : median(values);
     }
 
-    /** All values; of one round, in which only starts are measured twice, there is nothing that the medians do not say. */
+    /**
+     * Renders the per-round values. Returns an empty string for a single round, in which only startup is measured
+     * twice.
+     */
     private static String rounds(Map<String, Map<Metric, List<Double>>> columns) {
         boolean several = columns.values().stream()
                 .anyMatch(column -> column.values().stream().allMatch(values -> values.size() > 1));
         return several
-                ? "\nEach round:\n\n"
+                ? "\nResults per round:\n\n"
                         + table(columns, (metric, values) -> values.stream()
                                 .map(metric::text)
                                 .collect(Collectors.joining(" · ")))
                 : "";
     }
 
-    /** Makes those for which there is something; the text shows them. */
+    /** Writes the charts if the chart directory exists, and returns the Markdown that embeds them. */
     private static String charts(Path page, Map<String, Map<Metric, List<Double>>> columns) throws IOException {
         Path directory = page.resolveSibling("charts");
         StringBuilder shown = new StringBuilder();
@@ -106,7 +113,7 @@ public final class Report {
     private static String failures(List<String> failures) {
         return failures.isEmpty()
                 ? ""
-                : "\nMeasurements that came to no end:\n\n"
+                : "\nFailed measurements:\n\n"
                         + failures.stream()
                                 .map(failure -> "* " + failure + "\n")
                                 .collect(Collectors.joining());

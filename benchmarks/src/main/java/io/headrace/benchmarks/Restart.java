@@ -7,13 +7,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * How long a writer waits when the servers are killed under it and started again at once. To be measured last: whoever has
- * started them does that when there is the file {@code restart} in their directory, and removes it when they are dead.
+ * Measures write downtime when the servers are killed and immediately restarted. Must run last. The launch script kills
+ * the servers when a file named {@code restart} appears in their directory, and deletes the file once they have exited.
  */
 final class Restart {
     private static final int EVENT_BYTES = 1_000;
     private static final int UNACKNOWLEDGED_BYTES = 1_000_000;
-    /** Clients that keep what they were told about a server do that for less. */
+    /** Longer than any client caches server metadata. */
     private static final int SECONDS_BEFORE = 30;
 
     private static final long PATIENCE_SECONDS = 120;
@@ -40,7 +40,7 @@ final class Restart {
         writing.interrupt();
     }
 
-    /** From the last acknowledgement while there is a file until the first one without it. */
+    /** Returns the time between the last acknowledgement before the file is deleted and the first one after. */
     private static long nanosWithout(AtomicLong acknowledged, Path file) throws InterruptedException {
         long seen = -1;
         long last = System.nanoTime();
@@ -56,7 +56,7 @@ final class Restart {
                 last = now;
             }
             if (now - last > TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS)) {
-                throw new IllegalStateException("nothing is acknowledged after a restart");
+                throw new IllegalStateException("timed out waiting for an acknowledgement after the restart");
             }
             TimeUnit.MILLISECONDS.sleep(1);
         }

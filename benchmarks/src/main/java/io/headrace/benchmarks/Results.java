@@ -8,9 +8,9 @@ import java.nio.file.StandardOpenOption;
 import java.util.Locale;
 import org.HdrHistogram.Histogram;
 
-/** Takes down what one run measures: a line for each number, in a file that all runs share, and on standard output. */
+/** Records the results of one run, one line per value, in a file shared by all runs and on standard output. */
 final class Results {
-    /** Stands for the metric in the line of a measurement that failed. */
+    /** Written instead of the metric name for a failed measurement. */
     static final String FAILURE = "FAILURE";
 
     private final String server;
@@ -26,7 +26,7 @@ final class Results {
         System.out.printf("  %-66s %12s %s%n", metric.title, metric.text(value), metric.unit);
     }
 
-    /** Notes that a measurement came to no end. */
+    /** Records a failed measurement. */
     void addFailure(String measurement, Exception cause) throws IOException {
         write(FAILURE, measurement + ": " + cause.toString().replaceAll("\\s+", " "));
         System.out.printf("  %s failed: %s%n", measurement, cause);
@@ -40,7 +40,7 @@ final class Results {
                 StandardOpenOption.APPEND);
     }
 
-    /** Adds a percentile, 0 to 100, of times in nanoseconds as milliseconds. */
+    /** Records a percentile (0 to 100) of a nanosecond histogram, converted to milliseconds. */
     void addMillis(Metric metric, Histogram nanos, double percentile) throws IOException {
         add(metric, nanos.getValueAtPercentile(percentile) / 1e6);
     }

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
-/** A stream is split in two and merged again, some times over, while a writer writes a thousand events a second to it. */
+/** Measures scaling latency by repeatedly splitting and merging a stream's segments under a load of 1,000 events/s. */
 final class Scaling {
     private static final int SCALES = 10;
     private static final long PAUSE_MILLIS = 300;
@@ -67,7 +67,7 @@ final class Scaling {
         long start = System.nanoTime();
         var started = client.controller.startScale(Stream.of(client.scope, STREAM), ids, ranges);
         if (!started.get(Client.TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-            throw new IllegalStateException("the scale was refused");
+            throw new IllegalStateException("scale request was rejected");
         }
         Set<Segment> after = current();
         while (after.equals(before)) {
@@ -111,15 +111,15 @@ final class Scaling {
         return false;
     }
 
-    /** A moment's rest between two questions, unless they have gone on for too long. */
+    /** Sleeps between polls, and fails once the timeout has elapsed. */
     private static void rest(long start) throws InterruptedException {
         TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         if (System.nanoTime() - start > TimeUnit.SECONDS.toNanos(Client.TIMEOUT_SECONDS)) {
-            throw new IllegalStateException("no end of a scale after " + Client.TIMEOUT_SECONDS + " s");
+            throw new IllegalStateException("scaling did not complete within " + Client.TIMEOUT_SECONDS + " s");
         }
     }
 
-    /** Writes an event of 100 B each millisecond to random keys, whether the ones before are acknowledged or not. */
+    /** Writes a 100 B event with a random key every millisecond, without waiting for acknowledgements. */
     private static final class RunningWriter {
         private final EventStreamWriter<byte[]> writer;
         private final AtomicBoolean ended = new AtomicBoolean();
@@ -156,14 +156,14 @@ final class Scaling {
             longestWaitNanos.set(0);
         }
 
-        /** Waits until all events are acknowledged. */
+        /** Stops writing and waits until all events are acknowledged. */
         void end() throws Exception {
             ended.set(true);
             thread.join(TimeUnit.SECONDS.toMillis(Client.TIMEOUT_SECONDS));
             writer.close();
             Throwable failure = failed.get();
             if (failure != null) {
-                throw new IllegalStateException("an event was not written", failure);
+                throw new IllegalStateException("failed to write an event", failure);
             }
         }
     }

@@ -9,17 +9,17 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What the processes of the server that is measured have used, as Linux counts it. The property {@code servers} names
- * them: process ids, separated by commas.
+ * Reads the resource usage of the server processes from {@code /proc}. The system property {@code servers} lists their
+ * PIDs, separated by commas.
  */
 final class Servers {
-    /** Unit of times in {@code /proc}, the same on all machines. */
+    /** The clock tick rate used by {@code /proc}, which is the same on all machines. */
     private static final double TICKS_PER_SECOND = 100;
 
     private static final int QUIET_SECONDS = 10;
     private static final int QUIET_ATTEMPTS = 9;
 
-    /** What is written by a server that has nothing to do, such as marks of what has been stored. */
+    /** Allowance for the writes of an idle server, such as storage progress markers. */
     private static final long QUIET_BYTES = 1 << 20;
 
     private final List<Path> processes;
@@ -31,28 +31,28 @@ final class Servers {
                 .toList();
     }
 
-    /** Seconds that processors have spent on them. */
+    /** Returns the total CPU time in seconds. */
     double cpuSeconds() throws IOException {
         long ticks = 0;
         for (Path process : processes) {
             String stat = Files.readString(process.resolve("stat"));
-            // Behind the name, which may contain anything; then the 14th and 15th field.
+            // Skip the command name, which may contain any character, then read fields 14 and 15 (utime and stime).
             String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
             ticks += Long.parseLong(fields[11]) + Long.parseLong(fields[12]);
         }
         return ticks / TICKS_PER_SECOND;
     }
 
-    /** Bytes that they have given the system to write to disk. */
+    /** Returns the total bytes submitted for writing to disk. */
     long bytesWritten() throws IOException {
         return sum("io", "write_bytes:");
     }
 
     /**
-     * Waits until they have written next to nothing for ten seconds, for 90 s at most: what was acknowledged may have left
-     * them something to do.
+     * Waits up to 90 seconds until the servers have written almost nothing for 10 seconds. Acknowledged writes may
+     * still cause background I/O.
      *
-     * @return bytes written by then
+     * @return the total bytes written
      */
     long awaitQuiet() throws IOException, InterruptedException {
         long before = Long.MIN_VALUE;
@@ -65,7 +65,7 @@ final class Servers {
         return written;
     }
 
-    /** Bytes of memory that they hold. */
+    /** Returns the total resident memory in bytes. */
     long residentBytes() throws IOException {
         return sum("status", "VmRSS:") * 1_024;
     }

@@ -4,42 +4,42 @@ package io.headrace.benchmarks;
 import java.util.function.Consumer;
 
 /**
- * A client and the server behind it, with one stream at a time. The workloads know nothing else of them, so that the
- * program of each client is compiled with that client only.
+ * The system under test: a client and its server, with one open stream at a time. Workloads depend only on this
+ * interface, so each driver compiles against a single client library.
  */
 public interface Subject {
 
-    /** Makes a stream, which is written and read from now on; what was open before is closed. */
+    /** Closes the current stream and creates a new one for subsequent writes and reads. */
     void open(String stream, int segments) throws Exception;
 
-    /** The same with one segment, of which the server may delete the oldest data when it has more than so many bytes. */
+    /** Like {@link #open}, but creates a single-segment stream with a retention limit of {@code bytes}. */
     default void openBounded(String stream, long bytes) throws Exception {
-        throw new UnsupportedOperationException("it keeps everything");
+        throw new UnsupportedOperationException("retention is not supported");
     }
 
-    /** Deletes the open stream with all that is in it. */
+    /** Deletes the open stream and its data. */
     default void delete() throws Exception {
-        throw new UnsupportedOperationException("it keeps everything");
+        throw new UnsupportedOperationException("deletion is not supported");
     }
 
-    /** One more writer of the open stream. */
+    /** Creates a writer for the open stream. */
     Writer writer() throws Exception;
 
-    /** Begins to give all events of the open stream to somebody, on a thread of the client's or of its own. */
+    /** Starts delivering all events of the open stream to the consumer, on a client thread or a dedicated thread. */
     void read(Consumer<byte[]> events) throws Exception;
 
-    /** Ends the process: an event was not written, or not read, and nothing that is measured from here on would be true. */
+    /** Exits the process after a failed write or read, which would invalidate all further measurements. */
     static void fail(Throwable cause) {
         cause.printStackTrace();
         System.exit(1);
     }
 
-    /** Writes to one stream. For one thread. */
+    /** Writes to one stream. Not thread-safe. */
     interface Writer {
         /**
-         * Writes an event; one that cannot be written is given to {@link Subject#fail}.
+         * Writes an event. Failures are reported to {@link Subject#fail}.
          *
-         * @param acknowledged is called when it is durable, by any thread
+         * @param acknowledged called on any thread once the event is durable
          */
         void write(String key, byte[] event, Runnable acknowledged);
     }

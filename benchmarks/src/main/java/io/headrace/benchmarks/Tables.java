@@ -14,8 +14,8 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key-value table of one partition, with keys of 8 bytes and values of 100 bytes: unconditional puts and gets, one at a
- * time and many. Each key of the table is another entry; gets find what was put, all over the table.
+ * Measures sequential and pipelined unconditional puts and gets on a single-partition table with 8-byte keys and
+ * 100-byte values. Each put uses a different key, and gets read existing keys spread across the table.
  */
 final class Tables {
     private static final int KEY_BYTES = 8;
@@ -51,7 +51,7 @@ final class Tables {
         return new TableKey(ByteBuffer.allocate(KEY_BYTES).putLong(0, i));
     }
 
-    /** Times of calls that are made one after the other, in nanoseconds. */
+    /** Returns the latencies of sequential calls in nanoseconds. */
     private static Histogram lone(IntFunction<CompletableFuture<?>> call) throws Exception {
         Histogram nanos = new Histogram(3);
         long from = System.nanoTime() + TimeUnit.SECONDS.toNanos(WARM_UP_SECONDS);
@@ -65,7 +65,7 @@ final class Tables {
         return nanos;
     }
 
-    /** Calls of which there are {@link #AT_A_TIME} at each moment. */
+    /** Keeps {@link #AT_A_TIME} calls in flight. */
     private static final class Pipelined {
         private final IntFunction<CompletableFuture<?>> call;
         private final Semaphore free = new Semaphore(AT_A_TIME);
@@ -76,7 +76,7 @@ final class Tables {
             this.call = call;
         }
 
-        /** Makes calls for some time; gives how many ended in a second. */
+        /** Runs the workload and returns the completed calls per second. */
         double run() throws Exception {
             make(PIPELINED_WARM_UP_SECONDS);
             int before = made;
@@ -98,12 +98,12 @@ final class Tables {
                 }
             }
             if (!free.tryAcquire(AT_A_TIME, Client.TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                throw new IllegalStateException("the table does not answer");
+                throw new IllegalStateException("timed out waiting for table responses");
             }
             free.release(AT_A_TIME);
             Throwable failure = failed.get();
             if (failure != null) {
-                throw new IllegalStateException("a call failed", failure);
+                throw new IllegalStateException("table operation failed", failure);
             }
         }
     }

@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
 /**
- * Transactions of ten events of 1 KB on a stream of one segment, each waited for until it is committed: the client has no
- * other way to know than to ask again and again.
+ * Measures transactions of ten 1 KB events on a single-segment stream. Each transaction is polled until committed,
+ * because the client has no commit notification.
  */
 final class Transactions {
     private static final int EVENTS = 10;
@@ -22,12 +22,12 @@ final class Transactions {
     private static final int MEASURED_SECONDS = 10;
 
     /**
-     * After 2,000 transactions the client closes a pooled connection, even while somebody writes to it. So each thread has
-     * connections of its own, and takes new ones before that.
+     * The client closes a pooled connection after 2,000 transactions, even while it is in use. Each thread therefore
+     * uses its own connections and replaces them before that limit.
      */
     private static final int MOST_ON_A_CONNECTION = 1_000;
 
-    /** Pause between two questions. */
+    /** Interval between status polls. */
     private static final long POLL_MILLIS = 1;
 
     private static final long COMMIT_SECONDS = 30;
@@ -45,7 +45,7 @@ final class Transactions {
         results.addMillis(Metric.TRANSACTION_8_P99, eight, 99);
     }
 
-    /** Times, in nanoseconds, of those that ended within the measured seconds. */
+    /** Returns the latencies, in nanoseconds, of the transactions that completed in the measurement window. */
     private static Histogram run(Client client, int threads) throws Exception {
         String stream = "transactions-" + threads;
         client.createStream(stream, 1);
@@ -103,7 +103,7 @@ final class Transactions {
                 status != Transaction.Status.COMMITTED;
                 status = transaction.checkStatus()) {
             if (status != Transaction.Status.COMMITTING || System.nanoTime() > deadline) {
-                throw new IllegalStateException("a transaction that was to be committed is " + status);
+                throw new IllegalStateException("transaction did not commit, status is " + status);
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }

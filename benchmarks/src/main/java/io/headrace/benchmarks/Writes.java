@@ -12,25 +12,25 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
 
-/** How long a lone append takes, and how many events a second are acknowledged when as many are written as can be. */
+/** Measures single-append latency and maximum write throughput. */
 final class Writes {
-    /** Code that runs once for each append has hardly run under a flood, and takes some 20,000 lone appends to be compiled. */
+    /** Per-append code rarely runs under batched load, and needs about 20,000 single appends to be JIT-compiled. */
     private static final int LONE_WARM_UP_SECONDS = 20;
 
     private static final int LONE_APPENDS = 5_000;
     private static final long PATIENCE_SECONDS = 60;
 
-    /** Until both JVMs have compiled most of what they will. */
+    /** Long enough for both JVMs to finish most JIT compilation. */
     private static final int FIRST_SECONDS = 20;
 
     private static final int WARM_UP_SECONDS = 3;
 
-    /** With many segments both JVMs go ways that they have not gone before, and compile them for half a minute. */
+    /** Multiple segments exercise new code paths in both JVMs, which take about 30 seconds to compile. */
     private static final int WARM_UP_SECONDS_OF_MANY = 40;
 
     private static final int MEASURED_SECONDS = 10;
 
-    /** More than the journal of a single server has by default. */
+    /** Exceeds the default journal size of a standalone server. */
     private static final long FILLED_BYTES = 9_000_000_000L;
 
     private static final long BURST_BYTES = 6_000_000_000L;
@@ -44,7 +44,7 @@ final class Writes {
         this.results = results;
     }
 
-    /** Writes as fast as it goes before anything is measured, so that what is measured is not a server that has just started. */
+    /** Writes at full speed so that measurements do not run against a cold server. */
     void warmUp() throws Exception {
         subject.open("warm-up", 1);
         Flood flood = new Flood(subject.writer(), new String[] {"key"}, 1_024, Flood.BYTES, new AtomicLong());
@@ -52,7 +52,7 @@ final class Writes {
         flood.finish();
     }
 
-    /** One at a time, in a stream of one segment. */
+    /** Measures the latency of sequential appends to a single-segment stream. */
     void lone() throws Exception {
         subject.open("lone-appends", 1);
         Subject.Writer writer = subject.writer();
@@ -64,7 +64,7 @@ final class Writes {
             long start = System.nanoTime();
             writer.write("key", event, acknowledged::release);
             if (!acknowledged.tryAcquire(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-                throw new IllegalStateException("a lone append is not acknowledged");
+                throw new IllegalStateException("timed out waiting for an acknowledgement");
             }
             if (start - warm > 0) {
                 nanos.recordValue(System.nanoTime() - start);
@@ -74,7 +74,7 @@ final class Writes {
         results.addMillis(Metric.LONE_APPEND_P99, nanos, 99);
     }
 
-    /** Small events, one writer, one segment. */
+    /** Measures throughput with small events, one writer and one segment. */
     void small() throws Exception {
         Throughput throughput = throughput("events-of-100", 100, 1, 1);
         results.add(Metric.WRITE_100_B, throughput.median());
@@ -82,7 +82,7 @@ final class Writes {
         results.add(Metric.WRITE_100_B_CLIENT_CPU, throughput.clientMicros());
     }
 
-    /** Events of 1 KB, one writer, one segment, and what they cost the servers. */
+    /** Measures throughput and server resource usage with 1 KB events, one writer and one segment. */
     void medium() throws Exception {
         Servers servers = new Servers();
         double cpuSeconds = servers.cpuSeconds();
@@ -97,7 +97,10 @@ final class Writes {
         results.add(Metric.WRITE_MEMORY, servers.residentBytes() / (double) (1 << 20));
     }
 
-    /** Some gigabytes after a pause. As many were written and deleted before, so that the server has files to write over. */
+    /**
+     * Measures a multi-gigabyte burst after an idle period. Writes and deletes data first, so that the server has files
+     * to reuse.
+     */
     void burst() throws Exception {
         Servers servers = new Servers();
         subject.open("events-of-1024-deleted", 1);
@@ -116,7 +119,9 @@ final class Writes {
         results.add(Metric.BURST_MEMORY, servers.residentBytes() / (double) (1 << 20));
     }
 
-    /** As fast as it goes for {@code -Dminutes}, by default ten, while the oldest data is deleted. */
+    /**
+     * Measures sustained throughput for {@code -Dminutes} minutes (default 10) while retention deletes the oldest data.
+     */
     void lasting() throws Exception {
         Servers servers = new Servers();
         subject.openBounded("events-of-1024-for-long", KEPT_BYTES);
@@ -140,7 +145,7 @@ final class Writes {
         return (System.nanoTime() - start) / 1e9;
     }
 
-    /** Large events, one writer, one segment. */
+    /** Measures throughput with large events, one writer and one segment. */
     void large() throws Exception {
         int[] sizes = {10 << 10, 100 << 10, 1_000_000};
         Metric[] metrics = {Metric.WRITE_10_KB, Metric.WRITE_100_KB, Metric.WRITE_1_MB};
@@ -150,14 +155,14 @@ final class Writes {
         }
     }
 
-    /** Events of 1 KB, four writers, sixteen segments. */
+    /** Measures throughput with 1 KB events, 4 writers and 16 segments. */
     void spread() throws Exception {
         Throughput throughput = throughput("spread-events", 1_024, 16, 4);
         results.add(Metric.WRITE_SPREAD, throughput.median());
         results.add(Metric.WRITE_SPREAD_WORST, throughput.worst());
     }
 
-    /** Events of 1 KB, one writer, each event to another of ten thousand segments. */
+    /** Measures throughput with 1 KB events that one writer spreads across 10,000 segments. */
     void many() throws Exception {
         Throughput throughput = throughput("scattered-events", 1_024, 10_000, 1);
         results.add(Metric.WRITE_MANY, throughput.median());
@@ -165,11 +170,11 @@ final class Writes {
     }
 
     /**
-     * What writers have achieved.
+     * The result of a throughput measurement.
      *
-     * @param perSecond acknowledged events of each measured second, sorted
-     * @param acknowledged events, those of the warm-up included
-     * @param clientMicros processor time of the client for an event, in microseconds
+     * @param perSecond the acknowledged event count for each measured second, sorted
+     * @param acknowledged the total acknowledged events, including warm-up
+     * @param clientMicros the client CPU time per event, in microseconds
      */
     private record Throughput(List<Long> perSecond, long acknowledged, double clientMicros) {
         double median() {
@@ -209,7 +214,7 @@ final class Writes {
         }
     }
 
-    /** Counts second by second from a time on; when this returns, all is acknowledged. */
+    /** Samples throughput every second starting at {@code from}, then waits for all acknowledgements. */
     private static Throughput watched(long from, AtomicLong acknowledged, List<Flood> floods, List<Future<?>> running)
             throws Exception {
         awaitTime(from);

@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
-/** Every manifest that the chart for Kubernetes makes consists of fields that Kubernetes knows. */
+/** Renders the Helm chart and validates the manifests against the Kubernetes API model. */
 final class ChartTest {
     private static final Map<String, Class<?>> KINDS = Map.of(
             "StatefulSet", V1StatefulSet.class,
@@ -61,7 +61,10 @@ final class ChartTest {
         assertThat(only(manifests, V1PodDisruptionBudget.class)).hasSize(3);
     }
 
-    /** The steps of docs/operations/kubernetes.md. Nothing is acknowledged while a bookie and ZooKeeper are away at the same time. */
+    /**
+     * Follows the steps in docs/operations/kubernetes.md. Writes stall if a bookie and ZooKeeper are unavailable at the
+     * same time.
+     */
     @Test
     void anUpgradeReplacesOnePartAfterTheOther() {
         List<V1StatefulSet> before = parts("old", "", "");
@@ -93,7 +96,7 @@ final class ChartTest {
                 .anyMatch(arguments -> arguments.contains("--advertised-host $(POD).example.org"));
     }
 
-    /** The address of a pod changes when it is replaced, which a JVM notices only after half a minute. */
+    /** A pod's IP address changes when the pod is replaced, and JVMs cache the old address for 30 seconds. */
     @Test
     void eachPodHasAnAddressThatStays() {
         List<Object> manifests = manifests(cluster().set("cluster.bookies.count", 4));
@@ -118,7 +121,7 @@ final class ChartTest {
                 .containsExactly("streams-node");
     }
 
-    /** So that their names can be published first. */
+    /** This allows their DNS names to be published first. */
     @Test
     void loadBalancersCanBeMadeWithoutReplacingPods() {
         List<Object> manifests =
@@ -145,7 +148,7 @@ final class ChartTest {
         assertThatThrownBy(() -> template().set("server.dsik", "20Gi").call()).hasMessageContaining("dsik");
     }
 
-    /** Else the checks above would mean nothing. */
+    /** Verifies that the manifest validation used by the other tests is effective. */
     @Test
     void misspeltFieldsAreFound() {
         String manifests = template().call();
@@ -154,7 +157,7 @@ final class ChartTest {
                 .hasMessageContaining("readynessProbe");
     }
 
-    /** For docker/test, which runs this pod. */
+    /** Writes the manifest that docker/test runs. */
     @Test
     void theServerIsKeptForATestThatRunsIt() throws IOException {
         Files.writeString(Path.of("target", "server.yaml"), template().call());

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-/** What can be said of the files for containers without running any. */
+/** Static checks of the container deployment files. No containers are started. */
 @NullMarked
 package io.headrace.docker;
 

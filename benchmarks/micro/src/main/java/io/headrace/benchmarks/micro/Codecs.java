@@ -24,7 +24,7 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** An append block of 60 events of 1 KB on the wire. */
+/** Benchmarks encoding and decoding an append block of 60 events of 1 KB. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -49,7 +49,7 @@ public class Codecs {
         return bytes;
     }
 
-    /** Both frames of the block, and what they mean together. */
+    /** Decodes both frames of the block and assembles the append. */
     @Benchmark
     public AppendStream.@Nullable Append decodeBlock() {
         stream.accept(new AppendCommand.SetupAppend(1, writer, "scope/stream/0.#epoch.0", ""));

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A log that takes each frame at once and keeps none, and checkpoints that nobody takes. */
+/** A stub log that immediately acknowledges and discards every frame. Does not support checkpoints. */
 final class InstantLog implements LogStore, CheckpointStore, PartitionLog, PartitionCheckpoints {
     private final HeapBase rows = new HeapBase();
     private long nextFrame = 1;
@@ -62,12 +62,12 @@ final class InstantLog implements LogStore, CheckpointStore, PartitionLog, Parti
 
     @Override
     public void read(long frame, int maxBytes, Callback<List<ByteBuf>> read) {
-        throw new UnsupportedOperationException("nothing is kept");
+        throw new UnsupportedOperationException("reads are not supported");
     }
 
     @Override
     public void publish(List<Checkpoint> checkpoints, Callback<Done> published) {
-        throw new UnsupportedOperationException("no checkpoint is taken");
+        throw new UnsupportedOperationException("checkpoints are not supported");
     }
 
     @Override
@@ -87,12 +87,12 @@ final class InstantLog implements LogStore, CheckpointStore, PartitionLog, Parti
 
     @Override
     public void write(Layer layer, Callback<Done> written) {
-        throw new UnsupportedOperationException("no checkpoint is taken");
+        throw new UnsupportedOperationException("checkpoints are not supported");
     }
 
     @Override
     public void save(long frame, ByteBuf snapshot, Callback<Checkpoint> saved) {
-        throw new UnsupportedOperationException("no checkpoint is taken");
+        throw new UnsupportedOperationException("checkpoints are not supported");
     }
 
     @Override

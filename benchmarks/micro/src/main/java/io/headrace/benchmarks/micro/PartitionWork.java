@@ -31,7 +31,10 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** An append block from command to released reply, and a read of it at the tail: execute, frame, apply, cache. */
+/**
+ * Benchmarks an append from command to released reply (execute, frame, apply, cache), and a tail read of the appended
+ * block.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -43,7 +46,7 @@ public class PartitionWork {
     private static final UUID WRITER = new UUID(1, 2);
     private static final int CONNECTION = 1;
 
-    /** Pieces of the segment that are kept, so that its list does not grow with the run. */
+    /** The segment is truncated after this many blocks to keep its piece list bounded. */
     private static final int BLOCKS_KEPT = 64;
 
     @Param({"1024", "65536"})
@@ -56,7 +59,7 @@ public class PartitionWork {
     private long number;
     private long length;
 
-    /** What was answered last. */
+    /** Captures the most recent reply. */
     private static final class Answer implements ReplyTo<SegmentReply> {
         private SegmentReply reply = new SegmentReply.Ok();
 
